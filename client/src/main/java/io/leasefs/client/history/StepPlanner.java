@@ -68,6 +68,9 @@ final class StepPlanner {
   /** The new names of files that stay, each after the name by which the file is found. */
   private final List<List<Name>> relinked = new ArrayList<>();
 
+  /** The versions of the directories that the restore creates. */
+  private final Map<FilePath, Version> newDirectories = new HashMap<>();
+
   private final List<Version> emptiedLater = new ArrayList<>();
   private final VersionSource source;
   private final Moves moves;
@@ -209,10 +212,23 @@ final class StepPlanner {
           new PathChange.CopyVersion(
               copy.entry(), from, /* replace= */ false, copy.keepParentTime());
       PathChange link = new PathChange.CreateLink(first.path, Optional.of(instead));
+      if (!returnsWithItsDirectory(name.path, copy) && !source.checksLinks.get()) {
+        link = instead;
+        doubts.add(
+            new Doubt(name.path, "is a separate file, because the upgrade is not finalized"));
+      }
       Step linked = new Step(name.copy.kind, name.path, link).after(first.copy);
       linked.version = name.copy.version; // If the copy is not exact, none of its names is.
       links.add(linked);
     }
+  }
+
+  /** If so, the master keeps the directory private where necessary, which protects a link too. */
+  private boolean returnsWithItsDirectory(FilePath path, PathChange.CopyVersion copy) {
+    Version directory = newDirectories.get(path.parent());
+    return directory != null
+        && directory.entry() == copy.entry()
+        && directory.path().equals(copy.source().parent());
   }
 
   private void newDirectory(FilePath path, Choice choice, Way way) {
@@ -225,6 +241,7 @@ final class StepPlanner {
     }
     Step made = bring(path, wanted, /* replace= */ false, way);
     steps.add(made);
+    newDirectories.put(path, wanted);
     boolean moved = leavesTrash(path, wanted, way);
     if (!moved && inPlace && wanted.node().hasSettings()) {
       doubts.add(new Doubt(path, "its quota, erasure coding policy or schedule is not restored"));

@@ -350,6 +350,28 @@ class HistoryCommandsTest {
   }
 
   @Test
+  void aHardLinkDoesNotOpenAPrivateFileBeforeTheUpgradeIsFinalized() throws Exception {
+    try (InProcessCluster old =
+            InProcessCluster.start(1, "--replication", "1", "--initial-feature-level", "4");
+        LeaseFs files = old.client()) {
+      Shell shell = old.shell();
+      shell.run("mkdir", "-p", "/p/d/a").mustBe(0);
+      shell.pipe("secret".getBytes(UTF_8), "put", "-", "/p/d/a/f").mustBe(0);
+      files.createLink("/p/d/g", "/p/d/a/f");
+      shell.run("chmod", "700", "/p", "/p/d/a").mustBe(0);
+      files.snapshots().create("/p", "s");
+      files.delete("/p/d/g");
+      files.setMode("/p", 0755);
+
+      String err = shell.run("restore", "/p/d", "--id", "s").err();
+      assertThat(files.stat("/p/d/g").mode()).isEqualTo(0600);
+      assertThat(err).contains("/p/d/g: is a separate file");
+      shell.run("restore", "/p", "--id", "s", "--to", "/copy").mustBe(0);
+      assertThat(files.stat("/copy/d/g").id()).isEqualTo(files.stat("/copy/d/a/f").id());
+    }
+  }
+
+  @Test
   void aPublicNameOfAFileInAPrivateDirectoryComesBackAsALink() {
     put("/public/a/f", "shared");
     fs.createLink("/public/b", "/public/a/f");
