@@ -107,6 +107,7 @@ final class StepPlanner {
     }
     relinked.forEach(this::link);
     linked.values().forEach(this::link);
+    steps.addAll(0, moves.closings);
     steps.addAll(links);
     steps.addAll(lastSteps);
     return steps;
@@ -121,6 +122,9 @@ final class StepPlanner {
     Version wanted = choice.version;
     if (wanted == null && !(choice.directory && (versioned || !choice.children.isEmpty()))) {
       return;
+    }
+    if (wanted != null && choice.directory && !choice.doubts.isEmpty()) {
+      moves.changed.put(path, true);
     }
     if (wanted != null && !choice.needsLink && moves.isWanted(wanted)) {
       keep(path, choice, wanted, present, way);
@@ -140,6 +144,7 @@ final class StepPlanner {
     } else if (present == null) {
       newDirectory(path, choice, way);
     } else {
+      moves.changed.put(path, true);
       existingDirectory(path, choice, present, way);
     }
   }
@@ -150,9 +155,11 @@ final class StepPlanner {
     if (present != null && !present.path().equals(wanted.path()) && !makeRoom(present)) {
       return;
     }
-    moves.place(wanted, path).ifPresent(steps::add);
+    Optional<Step> move = moves.place(wanted, path);
+    move.ifPresent(steps::add);
     if (choice.directory) {
-      entries(path, choice, choice.children, choice.stored, wanted.status().mode(), way);
+      int lost = move.map(step -> step.prerequisite).isPresent() ? GROUP_AND_OTHERS : 0;
+      entries(path, choice, choice.children, choice.stored, wanted.status().mode() & ~lost, way);
     }
   }
 

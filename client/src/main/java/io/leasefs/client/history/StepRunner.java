@@ -62,7 +62,8 @@ public final class StepRunner {
         flush();
       }
       if (step.prerequisite != null && step.prerequisite.result == null) {
-        if (step.kind != Kind.SUPPORT) {
+        notMoved(step);
+        if (step.kind != Kind.SUPPORT && !step.isMove()) {
           doubts.add(new Doubt(step.path, "is a hard link to a file that was not restored"));
         }
       } else if (step.needsMoves && moveFailed) {
