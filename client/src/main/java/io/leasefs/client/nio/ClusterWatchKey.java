@@ -8,6 +8,7 @@ import static java.nio.file.StandardWatchEventKinds.OVERFLOW;
 import io.leasefs.client.ChangeFeed;
 import io.leasefs.client.nio.ClusterWatchService.Watched;
 import io.leasefs.common.api.FileChange;
+import io.leasefs.common.api.Following;
 import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -80,7 +81,7 @@ final class ClusterWatchKey implements WatchKey {
       deliver(changes);
       ask();
     } else if (Causes.unwrap(failure) instanceof LeaseFsException known
-        && known.code().isTransient()) {
+        && Following.outlasts(known)) {
       AFTER_A_PAUSE.execute(this::ask);
     } else {
       invalidate();
