@@ -132,13 +132,15 @@ public final class StartupRehearsalMain {
       run("ls", "/");
       run("ls", "-l", "/");
       run("--json", "ls", "/");
-      for (String command : List.of("stat", "tree", "du", "df")) {
+      for (String command : List.of("stat", "tree", "du", "find")) {
         run(command, "/");
       }
       run("--json", "stat", "/rehearsal/records");
       run("mkdir", "-p", "/rehearsal/folder");
       run("mv", "/rehearsal/folder", "/rehearsal/other");
-      run("rm", "-r", "/rehearsal/other");
+      run("chmod", "-R", "g+w", "/rehearsal");
+      run("rm", "-r", "-f", "/rehearsal/other");
+      run("df");
       run("test", "-e", "/rehearsal");
       run("head", "/rehearsal/records");
       run("status");
