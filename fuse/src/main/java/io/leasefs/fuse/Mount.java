@@ -85,6 +85,8 @@ public final class Mount implements AutoCloseable {
     FileStatus directory = rootDirectory(fs, options.root());
     this.root = directory.path();
     Optional<Identity> identity = LeaseFs.join(fs.admin().identities().whoAmI());
+    String user = identity.map(Identity::name).orElse("");
+    options.diskCache().ifPresent(cache -> InternalAccess.cacheOnDisk(fs, cache, user));
     DelegationClient delegations = InternalAccess.delegate(fs, name, options.writeBack());
     InternalAccess.namespace(fs).setSkipTrash(options.skipTrash());
     this.served =

@@ -10,6 +10,7 @@ import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.master.activity.ActivityTable;
 import io.leasefs.master.cache.CacheStats;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.log.OperationLog;
@@ -118,5 +119,10 @@ public final class Master {
   /** The cache leases of the current term; all zero on a follower. */
   public CacheStats cacheStats() {
     return loop.cacheStats();
+  }
+
+  /** What the clients of the current term have reported. */
+  public ActivityTable activity() {
+    return loop.activity();
   }
 }

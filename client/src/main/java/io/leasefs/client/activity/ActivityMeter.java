@@ -8,6 +8,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.peer.WaitTimer;
+import io.leasefs.proto.v1.DiskCacheProto;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -50,6 +51,7 @@ public final class ActivityMeter {
   private volatile DirectoryCounters directories = new DirectoryCounters();
   private volatile boolean countsCalls = true;
   private volatile Runnable onActive = () -> {};
+  private volatile Supplier<DiskCacheProto> diskCache = DiskCacheProto::getDefaultInstance;
 
   /** Whether a report is owed. Written under this object's lock. */
   private volatile boolean active;
@@ -211,6 +213,11 @@ public final class ActivityMeter {
     onActive = listener;
   }
 
+  /** Sets the source that each report asks once for the figures of the disk cache. */
+  public void reportDiskCache(Supplier<DiskCacheProto> figures) {
+    diskCache = figures;
+  }
+
   /** Whether there will be another report even if the client does nothing more. */
   public boolean isActive() {
     return active;
@@ -270,7 +277,8 @@ public final class ActivityMeter {
         total,
         loads,
         takeAll(accessKeys, LoadCounter::take, Load::isEmpty),
-        loads.isEmpty() && waits.nanos() < MIN_WAIT_NANOS ? ClientWaits.NONE : waits);
+        loads.isEmpty() && waits.nanos() < MIN_WAIT_NANOS ? ClientWaits.NONE : waits,
+        diskCache.get());
   }
 
   /** Also removes the counters that have not been used since the previous report. */

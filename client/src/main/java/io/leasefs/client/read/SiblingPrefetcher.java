@@ -1,5 +1,6 @@
 package io.leasefs.client.read;
 
+import io.leasefs.client.disk.CachedChunks;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileLayout;
@@ -24,7 +25,7 @@ final class SiblingPrefetcher {
   private static final int MAX_DIRECTORIES = 64;
 
   private final MetadataCache metadata;
-  private final PrefetchedChunks prefetched;
+  private final ChunkReads reads;
 
   /** The name that was last opened in each recent directory. Guarded by this. */
   private final Map<FilePath, String> lastOpened = new LinkedHashMap<>(16, 0.75f, true);
@@ -32,25 +33,30 @@ final class SiblingPrefetcher {
   /** Whether the last small file had been prefetched. Guarded by this. */
   private boolean predicted;
 
-  SiblingPrefetcher(MetadataCache metadata, PrefetchedChunks prefetched) {
+  SiblingPrefetcher(MetadataCache metadata, ChunkReads reads) {
     this.metadata = metadata;
-    this.prefetched = prefetched;
+    this.reads = reads;
   }
 
   /** Blocks while it fetches a batch, which begins with this file. */
   void opened(FileStatus file) {
     Optional<ChunkLayout> chunk = smallChunk(file);
-    if (chunk.isEmpty() || !startsBatch(file, prefetched.contains(chunk.get()))) {
+    if (chunk.isEmpty() || !startsBatch(file, isLocal(chunk.get()))) {
       return;
     }
     List<ChunkLayout> batch = new ArrayList<>(List.of(chunk.get()));
     for (FileStatus next :
         metadata.cachedNames(file.path().parent(), file.path().name(), BATCH_FILES - 1)) {
-      smallChunk(next).filter(one -> !prefetched.contains(one)).ifPresent(batch::add);
+      smallChunk(next).filter(one -> !isLocal(one)).ifPresent(batch::add);
     }
     if (batch.size() > 1) {
-      prefetched.fetch(batch);
+      reads.prefetched().fetch(batch);
     }
+  }
+
+  private boolean isLocal(ChunkLayout chunk) {
+    CachedChunks cache = reads.cacheFor(chunk);
+    return reads.prefetched().contains(chunk) || (cache != null && cache.holds(chunk));
   }
 
   /** A program that has read one directory in order is expected to do so in the next. */

@@ -13,6 +13,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.ClientActivityProto;
+import io.leasefs.proto.v1.DiskCacheProto;
 import io.leasefs.proto.v1.GetActivityRequest;
 import io.leasefs.proto.v1.GetActivityResponse;
 import io.leasefs.proto.v1.NamedLoadProto;
@@ -73,7 +74,14 @@ class ActivityAccessTest {
     Map<FilePath, Load> loads = Map.of(new FilePath(directory), new Load(operations, 0, 0, 0));
     var report =
         new ActivityReport(
-            reports++, 1_000_000_000L, false, Load.NONE, loads, Map.of(), ClientWaits.NONE);
+            reports++,
+            1_000_000_000L,
+            false,
+            Load.NONE,
+            loads,
+            Map.of(),
+            ClientWaits.NONE,
+            DiskCacheProto.getDefaultInstance());
     LeaseFs.join(
         InternalAccess.files(sender)
             .router()

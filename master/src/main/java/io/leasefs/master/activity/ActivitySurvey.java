@@ -185,9 +185,13 @@ public final class ActivitySurvey {
   }
 
   private static ReportedActivityProto.Builder figures(Load load, ActivityReport latest) {
-    return ReportedActivityProto.newBuilder()
-        .setLoad(ActivityCodec.toProto(load))
-        .setTotal(ActivityCodec.toProto(latest.total()));
+    ReportedActivityProto.Builder figures =
+        ReportedActivityProto.newBuilder()
+            .setLoad(ActivityCodec.toProto(load))
+            .setTotal(ActivityCodec.toProto(latest.total()));
+    return latest.diskCache().getCapacityBytes() > 0
+        ? figures.setDiskCache(latest.diskCache())
+        : figures;
   }
 
   /** Like the order, but additive. */

@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc.codec;
 
 import com.google.common.collect.Iterables;
+import com.google.protobuf.UnknownFieldSet;
 import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.ClientWaits;
@@ -38,6 +39,9 @@ public final class ActivityCodec {
             .setClosing(report.closing())
             .setTotal(toProto(report.total()))
             .setWaits(toProto(report.waits()));
+    if (report.diskCache().getCapacityBytes() > 0) {
+      proto.setDiskCache(report.diskCache());
+    }
     report.directories().forEach((path, load) -> proto.addDirectories(named(path.text(), load)));
     report.accessKeys().forEach((key, load) -> proto.addAccessKeys(named(key, load)));
     return proto.build();
@@ -62,7 +66,10 @@ public final class ActivityCodec {
         toModel(proto.getTotal()),
         directories,
         accessKeys,
-        toModel(proto.getWaits()));
+        toModel(proto.getWaits()),
+        proto.getDiskCache().toBuilder()
+            .setUnknownFields(UnknownFieldSet.getDefaultInstance())
+            .build());
   }
 
   public static ActivityOrderProto toProto(Activity.Order order) {
