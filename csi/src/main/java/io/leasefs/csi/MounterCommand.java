@@ -52,7 +52,7 @@ final class MounterCommand extends DriverCommand {
     Path directory = localPath(state).toFile().getCanonicalFile().toPath();
     int maxVolumes = (int) (Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_VOLUME);
     try (StagedTable table = StagedTable.open(directory);
-        CacheDirectory cache = CacheDirectory.open(wanted, this::warn);
+        CacheDirectory cache = new CacheDirectory(wanted, this::warn);
         Mounter mounter =
             new Mounter(
                 table,

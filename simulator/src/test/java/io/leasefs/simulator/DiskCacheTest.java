@@ -3,9 +3,11 @@ package io.leasefs.simulator;
 import static io.leasefs.simulator.runtime.SplitMixRandom.randomBytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.reflect.Reflection;
 import io.leasefs.client.disk.CachedChunks;
 import io.leasefs.client.disk.DiskCache;
 import io.leasefs.common.edge.Clock;
+import io.leasefs.common.edge.Disk;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -40,6 +43,7 @@ class DiskCacheTest implements Clock {
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private final List<Runnable> timers = new ArrayList<>();
   private final SimulatedDisk disk = new SimulatedDisk(1, Long.MAX_VALUE);
+  private Disk mounted = disk;
   private long wallMillis = 1_700_000_000_000L;
   private long heapBytes = 256 * MIB;
   private DiskCache cache;
@@ -166,6 +170,25 @@ class DiskCacheTest implements Clock {
   }
 
   @Test
+  void filesThatCannotBeDeletedKeepCountingAgainstTheSize() {
+    mounted =
+        Reflection.newProxy(
+            Disk.class,
+            (_, method, arguments) -> {
+              if (method.getName().equals("delete")) {
+                throw new IOException("Input/output error");
+              }
+              return method.invoke(disk, arguments);
+            });
+    mount(MIB);
+    for (int day = 0; day < 3; day++) {
+      pass(files(20 * day, 20, 50_000));
+      wallMillis += TimeUnit.HOURS.toMillis(25);
+    }
+    assertThat(diskBytes()).isBetween(MIB / 2L, (long) MIB);
+  }
+
+  @Test
   void diskThatHangsDelaysOneReadAndQueuesLittle() {
     ChunkLayout chunk = chunk(1, 100);
     pass(List.of(chunk));
@@ -214,7 +237,7 @@ class DiskCacheTest implements Clock {
     disk.killProcess();
     cache =
         new DiskCache(
-            disk,
+            CompletableFuture.completedFuture(mounted),
             capacityBytes,
             heapBytes,
             tasks::add,

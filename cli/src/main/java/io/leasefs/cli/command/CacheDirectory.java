@@ -1,141 +1,121 @@
 package io.leasefs.cli.command;
 
+import static io.leasefs.common.error.LeaseFsException.invalid;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import com.google.common.io.Closer;
+import com.google.common.base.Throwables;
 import io.leasefs.client.disk.DiskCache;
+import io.leasefs.common.config.PrivateDirectories;
+import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.NanoTimeClock;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.server.disk.Errno;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.threads.ThreadPool;
 import io.leasefs.server.threads.TimerThread;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /** Runs a {@link DiskCache} in a local directory that only this process and its user can use. */
 public final class CacheDirectory implements AutoCloseable {
-  private static final Set<PosixFilePermission> PRIVATE =
-      PosixFilePermissions.fromString("rwx------");
-  private static final int STICKY = 01000;
-  private static final int OTHERS_WRITE = 02;
+  private static final int O_CLOEXEC = 02000000;
+  private static final int LOCK_EX = 2;
+  private static final int LOCK_UN = 8;
   private static final int THREADS = 8;
-
-  /**
-   * The process of a mount ends a moment after it is unmounted, and the next one waits for that.
-   */
-  private static final int LOCK_ATTEMPTS = 50;
-
-  private static final Duration LOCK_PAUSE = Duration.ofMillis(100);
-  private static final int FLUSH_SECONDS = 3;
+  private static final int WAIT_SECONDS = 3;
+  private static final String HINT = "pass another --cache-dir";
 
   /** What the options ask for. */
   public record Wanted(Path directory, long bytes) {}
 
-  private final Closer parts = Closer.create();
-  private Optional<DiskCache> cache = Optional.empty();
+  private final ThreadPool pool = new ThreadPool("disk-cache", THREADS);
+  private final TimerThread timer = new TimerThread("disk-cache-timer");
+  private final CompletableFuture<Disk> disk = new CompletableFuture<>();
+  private final CompletableFuture<Void> closed = new CompletableFuture<>();
+  private final Optional<DiskCache> cache;
 
-  private CacheDirectory() {}
-
-  /** A directory that the user has chosen wrongly is an error. A failing disk is only a warning. */
-  public static CacheDirectory open(Optional<Wanted> wanted, Consumer<String> warnings)
-      throws IOException, InterruptedException {
-    CacheDirectory opened = new CacheDirectory();
-    try {
-      if (wanted.isPresent()) {
-        opened.start(wanted.get());
-      }
-    } catch (IOException failure) {
-      // After an error, Linux may make a file system read-only.
-      if (!Errno.isDiskFull(failure)
-          && !Errno.EIO.caused(failure)
-          && !Errno.EROFS.caused(failure)) {
-        throw refusal(
-            ErrorCode.INVALID_ARGUMENT,
-            wanted.orElseThrow().directory(),
-            "is not a directory that you may write, and cannot be made one");
-      }
-      warnings.accept("continuing without a disk cache: " + failure.getMessage());
-    } finally {
-      if (opened.cache.isEmpty()) {
-        opened.close();
-      }
+  /** Fails if the user has chosen a wrong directory. A failing, slow or busy one is a warning. */
+  public CacheDirectory(Optional<Wanted> wanted, Consumer<String> warnings)
+      throws InterruptedException {
+    long heap = Runtime.getRuntime().maxMemory();
+    cache = wanted.map(it -> new DiskCache(disk, it.bytes, heap, pool, new NanoTimeClock(), timer));
+    if (cache.isEmpty()) {
+      return;
     }
-    return opened;
+    Path directory = wanted.orElseThrow().directory();
+    Thread.ofPlatform().daemon().name("disk-cache-lock").start(() -> take(directory));
+    try {
+      cache.get().flush().get(WAIT_SECONDS, SECONDS);
+    } catch (TimeoutException late) {
+      warnings.accept(directory + ": is slow, or another mount has it; it is used once it is free");
+    } catch (ExecutionException failed) {
+      Throwable cause = Throwables.getRootCause(failed);
+      if (cause instanceof LeaseFsException refusal) {
+        throw refusal;
+      } else if (cause instanceof FileAlreadyExistsException
+          || cause instanceof AccessDeniedException
+          || Errno.ENOTDIR.caused(cause)) {
+        throw invalid(directory + ": is not a directory that you may write or create", HINT);
+      }
+      warnings.accept("continuing without a disk cache: " + cause.getMessage());
+    }
   }
 
   public Optional<DiskCache> cache() {
     return cache;
   }
 
-  private void start(Wanted wanted) throws IOException, InterruptedException {
-    int user = (int) NativeCalls.call("geteuid");
-    Path parent = Files.createDirectories(wanted.directory());
-    int owner = (int) Files.getAttribute(parent, "unix:uid");
-    int mode = (int) Files.getAttribute(parent, "unix:mode");
-    if ((owner != user && owner != 0) || (mode & (STICKY | OTHERS_WRITE)) == OTHERS_WRITE) {
-      throw refusal(
-          ErrorCode.INVALID_ARGUMENT,
-          parent,
-          "belongs to another user, or everybody may replace its entries");
-    }
-    Path own = parent.resolve("leasefs-" + Integer.toUnsignedString(user));
-    Files.createDirectories(own, PosixFilePermissions.asFileAttribute(PRIVATE));
-    if (Files.isSymbolicLink(own) || user != (int) Files.getAttribute(own, "unix:uid")) {
-      throw refusal(ErrorCode.INVALID_ARGUMENT, own, "is a link, or belongs to another user");
-    }
-    Files.setPosixFilePermissions(own, PRIVATE);
-    if (!Files.getPosixFilePermissions(own).equals(PRIVATE)) {
-      throw refusal(ErrorCode.INVALID_ARGUMENT, own, "its file system cannot keep other users out");
-    }
-    LocalDisk disk = new LocalDisk(own);
-    parts.register(disk::release);
-    FileChannel lock =
-        parts.register(FileChannel.open(own.resolve("lock"), CREATE, WRITE, NOFOLLOW_LINKS));
-    for (int attempt = 0; lock.tryLock() == null; attempt++) {
-      if (attempt == LOCK_ATTEMPTS) {
-        throw refusal(
-            ErrorCode.ALREADY_EXISTS, wanted.directory(), "is the cache of another mount");
+  /**
+   * Reaches all files through one descriptor, so nobody who can rename a directory above them can
+   * put another in its place. It is never closed, because a call that hangs may still use it.
+   */
+  private void take(Path parent) {
+    try {
+      int user = (int) NativeCalls.call("geteuid");
+      Path own = parent.resolve("leasefs-" + Integer.toUnsignedString(user));
+      PrivateDirectories.create(own);
+      Map<String, Object> found = Files.readAttributes(own, "unix:dev,ino,uid", NOFOLLOW_LINKS);
+      boolean owned = found.get("uid") instanceof Integer owner && owner == user;
+      int descriptor = owned ? NativeCalls.onPath("open", own.resolve("."), O_CLOEXEC) : -1;
+      Path opened = Path.of("/proc/self/fd/" + descriptor);
+      if (!owned || !found.equals(Files.readAttributes(opened, "unix:dev,ino,uid"))) {
+        throw invalid(own + ": is a link, or belongs to another user", HINT);
       }
-      Thread.sleep(LOCK_PAUSE);
+      PrivateDirectories.narrow(opened);
+      if (((int) Files.getAttribute(opened, "unix:mode") & 077) != 0) {
+        throw invalid(own + ": its file system cannot keep other users out", HINT);
+      }
+      if ((int) NativeCalls.call("flock", descriptor, LOCK_EX) != 0) {
+        throw new IOException(own + ": cannot be locked");
+      }
+      var _ = closed.thenRun(() -> NativeCalls.call("flock", descriptor, LOCK_UN));
+      LocalDisk local = LocalDisk.unresolved(opened);
+      local.release();
+      disk.complete(local);
+    } catch (IOException | RuntimeException failure) {
+      disk.completeExceptionally(failure);
     }
-    ThreadPool pool = new ThreadPool("disk-cache", THREADS);
-    parts.register(pool::close);
-    TimerThread timer = new TimerThread("disk-cache-timer");
-    parts.register(timer::close);
-    long heapBytes = Runtime.getRuntime().maxMemory();
-    cache =
-        Optional.of(
-            new DiskCache(disk, wanted.bytes(), heapBytes, pool, new NanoTimeClock(), timer));
-    flush(); // The first reads should find the index loaded.
-  }
-
-  private static LeaseFsException refusal(ErrorCode code, Path path, String problem) {
-    return new LeaseFsException(code, path + ": " + problem, "pass another --cache-dir");
-  }
-
-  private void flush() {
-    cache.ifPresent(
-        open -> open.flush().copy().completeOnTimeout(null, FLUSH_SECONDS, SECONDS).join());
   }
 
   /** Call it once nothing reads any more. It does not wait long for a disk that hangs. */
   @Override
-  public void close() throws IOException {
-    try (parts) {
-      flush();
+  public void close() {
+    if (disk.isDone()) {
+      var written = cache.orElseThrow().flush().exceptionally(_ -> null);
+      written.completeOnTimeout(null, WAIT_SECONDS, SECONDS).join();
     }
+    timer.close();
+    pool.close();
+    closed.complete(null);
   }
 }

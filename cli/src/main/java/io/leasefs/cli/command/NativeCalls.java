@@ -15,8 +15,7 @@ public final class NativeCalls {
   }
 
   /** Calls a function that takes a path first, and returns the {@code int} -1 if it fails. */
-  public static void onPath(String function, Path path, long... further)
-      throws FileSystemException {
+  public static int onPath(String function, Path path, long... further) throws FileSystemException {
     try (Arena arena = Arena.ofConfined()) {
       long[] arguments = new long[further.length + 1];
       arguments[0] = arena.allocateFrom(path.toString()).address();
@@ -27,6 +26,7 @@ public final class NativeCalls {
         throw new FileSystemException(
             path.toString(), null, NativeFunction.describeError(result.errno()));
       }
+      return result.intValue();
     }
   }
 }

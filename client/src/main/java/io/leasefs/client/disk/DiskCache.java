@@ -9,6 +9,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFullException;
 import io.leasefs.common.edge.Scheduler;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -58,7 +59,7 @@ public final class DiskCache {
 
   final long capacityBytes;
   final ExtentTable table;
-  private final Disk disk;
+  private final CompletableFuture<Disk> disk;
   private final Executor pool;
   private final Clock clock;
   private final Scheduler scheduler;
@@ -80,12 +81,12 @@ public final class DiskCache {
   private long lastNumber;
 
   /**
-   * Begins to load the index, during which reads may miss.
+   * Stores nothing until it has the disk. Then it loads the index, during which reads may miss.
    *
    * @param heapBytes the index takes up to an eighth of this, and the queue up to a thirty-second
    */
   public DiskCache(
-      Disk disk,
+      CompletableFuture<Disk> disk,
       long capacityBytes,
       long heapBytes,
       Executor pool,
@@ -102,7 +103,7 @@ public final class DiskCache {
         Longs.constrainToRange(capacityBytes / SEGMENTS, MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES);
     this.maxQueuedBytes = Math.min(MAX_QUEUED_BYTES, heapBytes / 32);
     this.nextWarningNanos = clock.nanos();
-    this.lastChange = CompletableFuture.runAsync(this::load, pool);
+    this.lastChange = disk.thenRunAsync(this::load, pool);
   }
 
   /** Completes with the verified bytes of a range, or with nothing if any of them is missing. */
@@ -156,7 +157,8 @@ public final class DiskCache {
 
   /** Copies the remaining bytes, to write them later if there is room. */
   void store(Key from, ByteBuffer bytes) {
-    if (table.missed(bytes.remaining(), clock.wallMillis())) {
+    boolean hasDisk = disk.isDone() && !disk.isCompletedExceptionally();
+    if (hasDisk && table.missed(bytes.remaining(), clock.wallMillis())) {
       for (int at = 0; at < bytes.remaining(); at += MAX_EXTENT_BYTES) {
         byte[] part = new byte[Math.min(MAX_EXTENT_BYTES, bytes.remaining() - at)];
         bytes.get(bytes.position() + at, part);
@@ -202,24 +204,17 @@ public final class DiskCache {
   }
 
   private void write(Iterable<Run> batch, long heapBytes) {
-    try {
-      if (disk.isReplaced()) {
-        throw new IOException("its directory has been replaced");
-      }
-      try {
-        for (Run run : batch) {
-          write(run.start(), Bytes.concat(run.parts().toArray(byte[][]::new)));
-        }
-      } finally {
-        closeFiles();
+    Closeable files = this::closeFiles;
+    try (files) {
+      for (Run run : batch) {
+        write(run.start(), Bytes.concat(run.parts().toArray(byte[][]::new)));
       }
     } catch (IOException | RuntimeException failure) {
       warn(failure.getMessage());
-      Segment unfinished = current;
-      current = null;
-      if (unfinished != null && unfinished.extents.isEmpty()) {
-        evict(unfinished);
+      if (current != null && current.extents.isEmpty()) {
+        evict(current);
       }
+      current = null;
       if (failure instanceof DiskFullException) {
         evict(table.evictable(clock.wallMillis()));
       }
@@ -246,11 +241,12 @@ public final class DiskCache {
         || segment.extents.size() >= Segment.MAX_EXTENTS) {
       closeFiles();
       lastNumber = Math.max(lastNumber + 1, clock.wallMillis());
-      segment = new Segment(disk, lastNumber);
+      segment = new Segment(disk.join(), lastNumber);
       current = segment;
-      table.add(segment, Segment.OVERHEAD_BYTES);
+      table.add(segment);
     }
-    table.add(segment.append(key, bytes), storedBytes);
+    table.charge(segment, storedBytes); // An append that fails may also take this space.
+    table.add(segment.append(key, bytes));
   }
 
   private void closeFiles() throws IOException {
@@ -259,7 +255,7 @@ public final class DiskCache {
     }
   }
 
-  /** Returns false if there is no segment, or if its files remain. */
+  /** Returns false if there is no segment, or if its files remain and so keep their space. */
   private boolean evict(@Nullable Segment segment) {
     if (segment == null) {
       return false;
@@ -272,6 +268,7 @@ public final class DiskCache {
       segment.delete();
       return true;
     } catch (IOException failure) {
+      table.charge(segment, segment.chargedBytes);
       warn(failure.getMessage());
       return false;
     }
@@ -279,23 +276,24 @@ public final class DiskCache {
 
   private void load() {
     try {
-      for (long number : Segment.list(disk)) {
+      for (long number : Segment.list(disk.join())) {
         lastNumber = number;
-        load(new Segment(disk, number));
+        load(new Segment(disk.join(), number));
       }
-    } catch (IOException failure) {
+    } catch (IOException | RuntimeException failure) {
       warn(failure.getMessage());
     }
   }
 
   private void load(Segment segment) {
+    table.add(segment);
     try {
-      table.add(segment, segment.load() + Segment.OVERHEAD_BYTES);
+      table.charge(segment, segment.load());
     } catch (IOException failure) {
       segment.extents.clear();
       warn(failure.getMessage());
     }
-    segment.extents.forEach(extent -> table.add(extent, 0));
+    segment.extents.forEach(table::add);
     if (segment.extents.isEmpty()) {
       evict(segment);
     }

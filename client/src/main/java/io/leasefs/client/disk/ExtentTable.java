@@ -1,5 +1,6 @@
 package io.leasefs.client.disk;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.client.disk.Segment.Extent;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -64,19 +65,20 @@ final class ExtentTable {
     return List.copyOf(found);
   }
 
-  /** Counts a segment that takes this much space before any extent is added. */
-  synchronized void add(Segment segment, long bytes) {
+  synchronized void add(Segment segment) {
     segments.add(segment);
     segment.usedAtMillis = segment.number;
     segment.usedAtTraffic = traffic;
-    segment.chargedBytes = bytes;
+    charge(segment, Segment.OVERHEAD_BYTES);
+  }
+
+  synchronized void charge(Segment segment, long bytes) {
+    segment.chargedBytes += bytes;
     usedBytes += bytes;
   }
 
-  /** Enters an extent, in place of those within it, and charges its segment this much space. */
-  synchronized void add(Extent extent, long bytes) {
-    extent.segment().chargedBytes += bytes;
-    usedBytes += bytes;
+  /** Enters an extent, in place of those within it. */
+  synchronized void add(Extent extent) {
     extentCount++;
     Key key = extent.key();
     extents.subMap(key, key.at(extent.end())).values().removeIf(old -> old.end() <= extent.end());
@@ -126,20 +128,16 @@ final class ExtentTable {
 
   /** Returns the oldest segment if the cache exceeds a limit, as when that has been lowered. */
   synchronized @Nullable Segment surplus() {
-    return usedBytes > capacityBytes || extentCount > maxExtents
-        ? segments.iterator().next()
-        : null;
+    boolean exceeds = usedBytes > capacityBytes || extentCount > maxExtents;
+    return exceeds ? Iterables.getFirst(segments, null) : null;
   }
 
   synchronized @Nullable Segment evictable(long nowMillis) {
-    if (!damaged.isEmpty()) {
-      return damaged.iterator().next();
-    }
-    Segment oldest = segments.isEmpty() ? null : segments.iterator().next();
-    return oldest != null
+    Segment oldest = Iterables.getFirst(segments, null);
+    boolean idle =
+        oldest != null
             && (traffic - oldest.usedAtTraffic > IDLE_CACHE_SIZES * usedBytes
-                || nowMillis - oldest.usedAtMillis > IDLE_MILLIS)
-        ? oldest
-        : null;
+                || nowMillis - oldest.usedAtMillis > IDLE_MILLIS);
+    return Iterables.getFirst(damaged, idle ? oldest : null);
   }
 }

@@ -1,7 +1,6 @@
 package io.leasefs.client.disk;
 
 import java.nio.ByteBuffer;
-import java.util.Comparator;
 
 /**
  * An offset in a content that never changes.
@@ -11,11 +10,6 @@ import java.util.Comparator;
  */
 record Key(long high, long low, long offset) implements Comparable<Key> {
   static final int BYTES = 3 * Long.BYTES;
-
-  private static final Comparator<Key> ORDER =
-      Comparator.comparingLong(Key::high)
-          .thenComparingLong(Key::low)
-          .thenComparingLong(Key::offset);
 
   Key at(long otherOffset) {
     return new Key(high, low, otherOffset);
@@ -31,6 +25,8 @@ record Key(long high, long low, long offset) implements Comparable<Key> {
 
   @Override
   public int compareTo(Key other) {
-    return ORDER.compare(this, other);
+    int content =
+        high != other.high ? Long.compare(high, other.high) : Long.compare(low, other.low);
+    return content != 0 ? content : Long.compare(offset, other.offset);
   }
 }

@@ -108,20 +108,19 @@ final class Segment {
     }
     ByteBuffer entry = key.putInto(ByteBuffer.allocate(ENTRY_BYTES));
     entry.putInt(bytes.length).putInt(dataBytes).putInt(Crc32c.of(entry.duplicate().flip()));
-    Appending files = appending != null ? appending : openForAppending();
-    files.data().write(blocks.flip(), dataBytes);
-    files.index().write(entry.flip(), (long) extents.size() * ENTRY_BYTES);
+    if (appending == null) {
+      appending = new Appending(openToAppend(".data"), openToAppend(".index"));
+    }
+    appending.data().write(blocks.flip(), dataBytes);
+    appending.index().write(entry.flip(), (long) extents.size() * ENTRY_BYTES);
     Extent extent = new Extent(key, bytes.length, this, dataBytes);
     extents.add(extent);
     dataBytes += blocks.capacity();
     return extent;
   }
 
-  private Appending openForAppending() throws IOException {
-    DiskFile data = openFiles.register(disk.open(number + ".data", extents.isEmpty()));
-    DiskFile index = openFiles.register(disk.open(number + ".index", extents.isEmpty()));
-    appending = new Appending(data, index);
-    return appending;
+  private DiskFile openToAppend(String suffix) throws IOException {
+    return openFiles.register(disk.open(number + suffix, extents.isEmpty()));
   }
 
   /** Closes the files, which the next append opens again. */

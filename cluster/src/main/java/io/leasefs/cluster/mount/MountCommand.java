@@ -96,14 +96,9 @@ final class MountCommand extends BaseCommand {
     Optional<CacheDirectory.Wanted> wanted = diskCache.parse(this::localPath);
     FuseSession.prepare().close();
     MountPoint target = MountPoint.check(mountPoint, localPath(mountPoint));
-    if (wanted.isPresent()
-        && wanted
-            .get()
-            .directory()
-            .toFile()
-            .getCanonicalFile()
-            .toPath()
-            .startsWith(target.path())) {
+    // Resolving links would wait for a disk that hangs.
+    Optional<Path> cached = wanted.map(it -> it.directory().toAbsolutePath().normalize());
+    if (cached.isPresent() && cached.get().startsWith(target.path())) {
       throw usageError("--cache-dir must be outside the mount point");
     }
     KernelVersion.warning().ifPresent(text -> warn("leasefs: warning: " + text));
@@ -112,7 +107,7 @@ final class MountCommand extends BaseCommand {
     }
     Mount.Start start =
         new Mount.Start(settings().commandConfig().timeout(), settings().masterWait(this::note));
-    try (CacheDirectory cache = CacheDirectory.open(wanted, this::warn);
+    try (CacheDirectory cache = new CacheDirectory(wanted, this::warn);
         Mount mount = Mount.open(settings().mountConfig(), target, options(owner, cache), start)) {
       try {
         announce(target.path(), mount.root().text());

@@ -127,14 +127,14 @@ class MountTest {
       String overwrite =
           "for d in . %s; do printf new | dd of=$d/set/edited conv=notrunc; done".formatted(local);
       for (String script : List.of("cp -r " + local + "/set .", compare, overwrite, compare)) {
-        try (CacheDirectory cache = CacheDirectory.open(wanted, Assertions::fail);
+        try (CacheDirectory cache = new CacheDirectory(wanted, Assertions::fail);
             Mount _ =
                 Mount.open(
                     config, directory, TestMountOptions.of("/", false, false, cache.cache()))) {
           shell(script);
         }
       }
-      try (CacheDirectory cache = CacheDirectory.open(wanted, Assertions::fail);
+      try (CacheDirectory cache = new CacheDirectory(wanted, Assertions::fail);
           Mount _ =
               Mount.open(
                   config, directory, TestMountOptions.of("/", false, false, cache.cache()))) {

@@ -55,7 +55,7 @@ public final class DiskCacheWorkload extends SteppedWorkload {
         (nanos, task) -> client.process.after(nanos, () -> runIfMounted(number, task));
     cache =
         new DiskCache(
-            disk,
+            CompletableFuture.completedFuture(disk),
             random.nextInt(MAX_FILE_BYTES, 8 * MAX_FILE_BYTES),
             HEAP_BYTES,
             task -> timer.after(diskNanos(), task),
