@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * mounts of a process share its memory. Thread-safe.
  */
 public final class Mount implements AutoCloseable {
-  /** About half of the leases that a master grants in all. */
-  private static final int CACHED_PATHS = 30_000;
+  /** The heap usually allows fewer. Dropping more at once could outlast the cache's leases. */
+  private static final int CACHED_PATHS = 1_000_000;
 
   private static final Duration SLOW_START = Duration.ofSeconds(20);
   private static final SharedMemory MEMORY = new SharedMemory(Runtime.getRuntime().maxMemory());

@@ -18,6 +18,8 @@ public final class CacheHolder implements Blocker {
   /** The most revocations in one reply. */
   static final int PAGE = 256;
 
+  private static final int MANY_LEASES = 1_024;
+
   final int maxLeases;
   final long openedNanos;
 
@@ -65,6 +67,11 @@ public final class CacheHolder implements Blocker {
     return ending;
   }
 
+  /** Whether it should share leases among files, although more changes then have to wait for it. */
+  public boolean hasManyLeases() {
+    return granted >= Math.min(MANY_LEASES, maxLeases / 2);
+  }
+
   /** The directories of its delegations, recalled or not. */
   public List<FilePath> directories() {
     return delegations.stream().map(one -> one.directory).toList();
@@ -88,7 +95,8 @@ public final class CacheHolder implements Blocker {
     if (acknowledgedByRenewal != acknowledged || unacknowledged.isEmpty()) {
       return List.of();
     }
-    List<FilePath> page = unacknowledged.stream().limit(PAGE).map(CacheRevocation::path).toList();
+    List<FilePath> page =
+        unacknowledged.stream().limit(PAGE).map(one -> Covers.shown(one.path())).toList();
     while (sentNanos.size() < page.size()) {
       sentNanos.add(now);
     }
