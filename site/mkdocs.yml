@@ -26,7 +26,6 @@ nav:
       - Copy files: docs/using/copying.md
       - Mount: docs/using/mount.md
       - Databases: docs/using/databases.md
-      - Python: docs/using/python.md
       - S3: docs/using/s3.md
       - S3 keys: docs/using/s3-keys.md
       - Follow changes: docs/using/changes.md

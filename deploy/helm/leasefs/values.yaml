@@ -135,11 +135,6 @@ csi:
   mounter:
     # How long a system call waits for an unreachable cluster before it fails.
     timeout: 5m
-    # With a hostPath such as /nvme/leasefs, each node keeps there what its volumes have read.
-    cache:
-      hostPath: ""
-      # For all volumes of a node together.
-      size: 10GiB
     priorityClassName: system-node-critical
     tolerations: [{operator: Exists}]
     resources:

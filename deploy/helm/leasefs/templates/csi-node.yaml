@@ -60,7 +60,6 @@ spec:
           hostPath: {path: {{ $kubelet }}/plugins_registry, type: Directory}
 {{- end }}
 {{- with dict "root" . "name" "csi-mounter" "values" .Values.csi.mounter "identity" "csi" "onHost" true }}
-{{- $cache := .values.cache | default dict }}
 ---
 apiVersion: apps/v1
 kind: DaemonSet
@@ -86,10 +85,6 @@ spec:
             - --endpoint=unix://{{ $plugin }}/mounter.sock
             - --state={{ $plugin }}/state
             - --timeout={{ .values.timeout }}
-            {{- if $cache.hostPath }}
-            - --cache-dir=/cache
-            - --cache-size={{ required "csi.mounter.cache.size is not set" $cache.size }}
-            {{- end }}
           env: {{- include "leasefs.env" . | nindent 12 }}
           readinessProbe:
             exec: {command: [test, -S, {{ $plugin }}/mounter.sock]}
@@ -98,9 +93,6 @@ spec:
             {{- include "leasefs.mounts" . | nindent 12 }}
             - {name: plugins, mountPath: {{ $kubelet }}/plugins, mountPropagation: Bidirectional}
             - {name: pods, mountPath: {{ $kubelet }}/pods, mountPropagation: Bidirectional}
-            {{- if $cache.hostPath }}
-            - {name: disk-cache, mountPath: /cache}
-            {{- end }}
         {{- include "leasefs.renewer" . | nindent 8 }}
       volumes:
         {{- include "leasefs.volumes" . | nindent 8 }}
@@ -108,9 +100,5 @@ spec:
           hostPath: {path: {{ $kubelet }}/plugins, type: Directory}
         - name: pods
           hostPath: {path: {{ $kubelet }}/pods, type: Directory}
-        {{- with $cache.hostPath }}
-        - name: disk-cache
-          hostPath: {path: {{ quote . }}, type: DirectoryOrCreate}
-        {{- end }}
 {{- end }}
 {{- end }}

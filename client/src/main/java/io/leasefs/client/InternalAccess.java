@@ -7,14 +7,11 @@ import io.leasefs.client.buffer.SharedMemory;
 import io.leasefs.client.change.NamespaceClient;
 import io.leasefs.client.delegation.DelegationClient;
 import io.leasefs.client.delegation.NewEntry;
-import io.leasefs.client.disk.CachedChunks;
-import io.leasefs.client.disk.DiskCache;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.lock.RangeSession;
 import io.leasefs.client.lookup.Lookups;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
-import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
@@ -74,13 +71,6 @@ public final class InternalAccess {
   /** Makes {@link #namespace} use delegations. Call it once, before any handle is opened. */
   public static DelegationClient delegate(LeaseFs client, String name, boolean writeBack) {
     return client.delegate(name, writeBack);
-  }
-
-  /** Makes the client, which has this identity, keep what it reads in a cache on a local disk. */
-  public static void cacheOnDisk(LeaseFs client, DiskCache cache, String identity) {
-    Greeting cluster = client.greeting();
-    client.readers.cacheIn(
-        new CachedChunks(cache, cluster.clusterId(), cluster.generation(), identity));
   }
 
   /** Waits for {@link NamespaceClient#createFile}. */

@@ -127,7 +127,7 @@ public final class LeaseFs implements AutoCloseable {
   private final OpenFiles openFiles;
   private final SmallFileClient smallFiles;
   final MasterCalls masters;
-  final ReaderFactory readers;
+  private final ReaderFactory readers;
   final Lookups lookups;
   private final WriterFactory writers;
   private final @Nullable MetadataCache metadata;

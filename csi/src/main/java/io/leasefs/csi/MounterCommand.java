@@ -1,7 +1,5 @@
 package io.leasefs.csi;
 
-import io.leasefs.cli.command.CacheDirectory;
-import io.leasefs.cli.command.DiskCacheOptions;
 import io.leasefs.csi.mount.LinuxMounts;
 import io.leasefs.csi.mount.Mounter;
 import io.leasefs.csi.mount.StagedTable;
@@ -12,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -39,12 +36,10 @@ final class MounterCommand extends DriverCommand {
   private String state = "";
 
   @Mixin private RootOption root = new RootOption();
-  @Mixin private DiskCacheOptions diskCache = new DiskCacheOptions();
 
   @Override
   void serve(Path socket) throws IOException, InterruptedException {
     VolumeLayout layout = root.layout();
-    Optional<CacheDirectory.Wanted> wanted = diskCache.parse(this::localPath);
     // Reports wrong settings now. The mounter never exits for a client: all pods would lose their
     // volumes.
     var _ = usableClient();
@@ -52,11 +47,10 @@ final class MounterCommand extends DriverCommand {
     Path directory = localPath(state).toFile().getCanonicalFile().toPath();
     int maxVolumes = (int) (Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_VOLUME);
     try (StagedTable table = StagedTable.open(directory);
-        CacheDirectory cache = new CacheDirectory(wanted, this::warn);
         Mounter mounter =
             new Mounter(
                 table,
-                new LinuxMounts(settings().mountConfig(), directory.resolve("bind"), cache.cache()),
+                new LinuxMounts(settings().mountConfig(), directory.resolve("bind")),
                 maxVolumes);
         var _ = DriverSocket.mounter(socket, mounter, layout, roots)) {
       announce();

@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * mounts of a process share its memory. Thread-safe.
  */
 public final class Mount implements AutoCloseable {
-  /** The heap usually allows fewer. Dropping more at once could outlast the cache's leases. */
-  private static final int CACHED_PATHS = 1_000_000;
+  /** About half of the leases that a master grants in all. */
+  private static final int CACHED_PATHS = 30_000;
 
   private static final Duration SLOW_START = Duration.ofSeconds(20);
   private static final SharedMemory MEMORY = new SharedMemory(Runtime.getRuntime().maxMemory());
@@ -85,8 +85,6 @@ public final class Mount implements AutoCloseable {
     FileStatus directory = rootDirectory(fs, options.root());
     this.root = directory.path();
     Optional<Identity> identity = LeaseFs.join(fs.admin().identities().whoAmI());
-    String user = identity.map(Identity::name).orElse("");
-    options.diskCache().ifPresent(cache -> InternalAccess.cacheOnDisk(fs, cache, user));
     DelegationClient delegations = InternalAccess.delegate(fs, name, options.writeBack());
     InternalAccess.namespace(fs).setSkipTrash(options.skipTrash());
     this.served =

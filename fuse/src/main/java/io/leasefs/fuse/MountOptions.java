@@ -1,16 +1,13 @@
 package io.leasefs.fuse;
 
-import io.leasefs.client.disk.DiskCache;
 import io.leasefs.fuse.fs.LocalOwner;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * What to mount and how, as the flags of {@code leasefs mount} describe it.
  *
  * @param root the directory of the cluster
- * @param diskCache mounts may share it; it must stay usable until they are closed
  */
 public record MountOptions(
     String root,
@@ -19,8 +16,7 @@ public record MountOptions(
     boolean allowOther,
     boolean writeBack,
     boolean skipTrash,
-    LocalOwner owner,
-    Optional<DiskCache> diskCache) {
+    LocalOwner owner) {
   /** In secure mode the master checks access. The kernel must too if users share the identity. */
   List<String> forKernel(boolean secure) {
     List<String> options = new ArrayList<>(List.of("fsname=leasefs", "subtype=leasefs"));

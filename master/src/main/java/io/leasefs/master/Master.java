@@ -10,7 +10,6 @@ import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
-import io.leasefs.master.activity.ActivityTable;
 import io.leasefs.master.cache.CacheStats;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.log.OperationLog;
@@ -119,10 +118,5 @@ public final class Master {
   /** The cache leases of the current term; all zero on a follower. */
   public CacheStats cacheStats() {
     return loop.cacheStats();
-  }
-
-  /** What the clients of the current term have reported. */
-  public ActivityTable activity() {
-    return loop.activity();
   }
 }

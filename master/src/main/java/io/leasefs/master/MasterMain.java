@@ -14,7 +14,6 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.data.DataLoops;
 import io.leasefs.common.security.Caller;
-import io.leasefs.master.activity.DiskCacheMetrics;
 import io.leasefs.master.cache.CacheMetrics;
 import io.leasefs.master.gc.RemovalReason;
 import io.leasefs.master.leader.HeapLimit;
@@ -435,7 +434,6 @@ public final class MasterMain {
     LockMetrics.register(process.metrics(), state);
     VersionMetrics.register(process.metrics(), state);
     CacheMetrics.register(process.metrics(), master::cacheStats);
-    DiskCacheMetrics.register(process.metrics(), master::activity);
     FunctionCounter.builder(
             "leasefs.master.quota.refusals", state, own -> own.read(StateView::quotaRefusals))
         .description("changes that a directory's quota has refused")

@@ -33,7 +33,6 @@ import io.leasefs.simulator.workload.ContentWorkload;
 import io.leasefs.simulator.workload.DelegationRules;
 import io.leasefs.simulator.workload.DelegationWorkload;
 import io.leasefs.simulator.workload.DeletionWorkload;
-import io.leasefs.simulator.workload.DiskCacheWorkload;
 import io.leasefs.simulator.workload.EditWorkload;
 import io.leasefs.simulator.workload.ErasureWorkload;
 import io.leasefs.simulator.workload.EvictionWorkload;
@@ -118,7 +117,6 @@ final class Scenario {
   private static final long OBJECT_LOCKS = 0x6f626a6c6f636b73L;
 
   private static final long FOLLOWERS = 0x666f6c6c6f770000L;
-  private static final long DISK_CACHE = 0x6469736b63616368L;
   private static final long MIRROR = 0x6d6972726f720000L;
 
   /** In some seeds, clients take this file over from each other with increasing fencing tokens. */
@@ -425,9 +423,6 @@ final class Scenario {
     }
     if (codesChunks() && position == 0) {
       client.run(new ErasureWorkload(client.stack(), streamOf(ERASURE)));
-    }
-    if (runs(Workload.DISK_CACHE) && position == 0) {
-      client.run(new DiskCacheWorkload(client.stack(), streamOf(DISK_CACHE)));
     }
     if (snapshots != null && position < 2) {
       client.run(

@@ -82,7 +82,6 @@ record PlantedBug(
           Workload.BUCKETS,
           Workload.CONTENTS,
           Workload.FOLLOWERS,
-          Workload.DISK_CACHE,
           Workload.OVERLOAD,
           Workload.BLACKOUT,
           Workload.SHORTAGE);

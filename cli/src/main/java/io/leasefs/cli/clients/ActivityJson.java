@@ -5,7 +5,6 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.common.api.ClientKey;
 import io.leasefs.common.rpc.codec.ActivityCodec;
 import io.leasefs.proto.v1.ClientActivityProto;
-import io.leasefs.proto.v1.DiskCacheProto;
 import io.leasefs.proto.v1.GetActivityResponse;
 import io.leasefs.proto.v1.LoadProto;
 import io.leasefs.proto.v1.NamedLoadProto;
@@ -77,17 +76,8 @@ final class ActivityJson {
             "directory", reported.hasDirectory() ? reported.getDirectory() : null,
             "operations", Math.round(reported.getTotal().getOperations()),
             "readBytes", Math.round(reported.getTotal().getReadBytes()),
-            "writtenBytes", Math.round(reported.getTotal().getWrittenBytes()),
-            "diskCache", reported.hasDiskCache() ? of(reported.getDiskCache()) : null));
+            "writtenBytes", Math.round(reported.getTotal().getWrittenBytes())));
     return json;
-  }
-
-  private static Map<String, Object> of(DiskCacheProto cache) {
-    return Json.object(
-        "hitBytes", cache.getHitBytes(),
-        "missBytes", cache.getMissBytes(),
-        "usedBytes", cache.getUsedBytes(),
-        "capacityBytes", cache.getCapacityBytes());
   }
 
   private static Map<String, Object> user(NamedLoadProto row) {

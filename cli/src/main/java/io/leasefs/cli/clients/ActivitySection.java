@@ -15,7 +15,6 @@ import io.leasefs.common.api.Wait;
 import io.leasefs.common.rpc.codec.ActivityCodec;
 import io.leasefs.proto.v1.ClientActivityProto;
 import io.leasefs.proto.v1.ClientStatusProto;
-import io.leasefs.proto.v1.DiskCacheProto;
 import io.leasefs.proto.v1.GetActivityResponse;
 import io.leasefs.proto.v1.LoadProto;
 import io.leasefs.proto.v1.ReportedActivityProto;
@@ -115,18 +114,6 @@ final class ActivitySection {
                 Quantities.count(Math.round(total.getOperations()), "operation", "operations"),
                 Quantities.human(Math.round(total.getReadBytes())),
                 Quantities.human(Math.round(total.getWrittenBytes()))));
-    if (reported.hasDiskCache()) {
-      DiskCacheProto cache = reported.getDiskCache();
-      double read = (double) cache.getHitBytes() + cache.getMissBytes();
-      out.line(
-          "cache*    %d%% hits (%s, and %s missed), %s of %s on its disk"
-              .formatted(
-                  (long) (100.0 * cache.getHitBytes() / Math.max(1, read)),
-                  Quantities.human(cache.getHitBytes()),
-                  Quantities.human(cache.getMissBytes()),
-                  Quantities.human(cache.getUsedBytes()),
-                  Quantities.human(cache.getCapacityBytes())));
-    }
   }
 
   private void printWaits(Output out) {

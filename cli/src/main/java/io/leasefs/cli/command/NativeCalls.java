@@ -15,7 +15,8 @@ public final class NativeCalls {
   }
 
   /** Calls a function that takes a path first, and returns the {@code int} -1 if it fails. */
-  public static int onPath(String function, Path path, long... further) throws FileSystemException {
+  public static void onPath(String function, Path path, long... further)
+      throws FileSystemException {
     try (Arena arena = Arena.ofConfined()) {
       long[] arguments = new long[further.length + 1];
       arguments[0] = arena.allocateFrom(path.toString()).address();
@@ -26,7 +27,6 @@ public final class NativeCalls {
         throw new FileSystemException(
             path.toString(), null, NativeFunction.describeError(result.errno()));
       }
-      return result.intValue();
     }
   }
 }

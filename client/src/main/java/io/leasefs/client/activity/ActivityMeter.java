@@ -8,7 +8,6 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.peer.WaitTimer;
-import io.leasefs.proto.v1.DiskCacheProto;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -51,7 +50,6 @@ public final class ActivityMeter {
   private volatile DirectoryCounters directories = new DirectoryCounters();
   private volatile boolean countsCalls = true;
   private volatile Runnable onActive = () -> {};
-  private volatile Supplier<DiskCacheProto> diskCache = DiskCacheProto::getDefaultInstance;
 
   /** Whether a report is owed. Written under this object's lock. */
   private volatile boolean active;
@@ -213,11 +211,6 @@ public final class ActivityMeter {
     onActive = listener;
   }
 
-  /** Sets the source that each report asks once for the figures of the disk cache. */
-  public void reportDiskCache(Supplier<DiskCacheProto> figures) {
-    diskCache = figures;
-  }
-
   /** Whether there will be another report even if the client does nothing more. */
   public boolean isActive() {
     return active;
@@ -277,8 +270,7 @@ public final class ActivityMeter {
         total,
         loads,
         takeAll(accessKeys, LoadCounter::take, Load::isEmpty),
-        loads.isEmpty() && waits.nanos() < MIN_WAIT_NANOS ? ClientWaits.NONE : waits,
-        diskCache.get());
+        loads.isEmpty() && waits.nanos() < MIN_WAIT_NANOS ? ClientWaits.NONE : waits);
   }
 
   /** Also removes the counters that have not been used since the previous report. */

@@ -8,16 +8,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Thread-safe.
  */
 public final class SharedMemory implements MemoryShare {
-  /**
-   * At their full size, the caches of one client, without its paths, take about a quarter of this.
-   */
+  /** At their full size, the caches of one client take about a quarter of this. */
   private static final long FULL_HEAP_BYTES = 480L << 20;
-
-  /** Cached paths take about a third of the heap that is left after this much. */
-  private static final long RESERVED_BYTES = 128L << 20;
-
-  private static final int HEAP_BYTES_PER_PATH = 3_584;
-  private static final int SMALL_HEAP_BYTES_PER_PATH = 16 << 10;
 
   private final long heapBytes;
   private final StreamBuffers buffers;
@@ -48,13 +40,5 @@ public final class SharedMemory implements MemoryShare {
   public int of(int fullLimit) {
     long bytes = Math.min(FULL_HEAP_BYTES, heapBytesPerClient());
     return (int) Math.max(1, fullLimit * bytes / FULL_HEAP_BYTES);
-  }
-
-  @Override
-  public int paths(int limit) {
-    long bytes = heapBytesPerClient();
-    long paths =
-        Math.max(bytes / SMALL_HEAP_BYTES_PER_PATH, (bytes - RESERVED_BYTES) / HEAP_BYTES_PER_PATH);
-    return (int) Math.max(1, Math.min(limit, paths));
   }
 }

@@ -7,9 +7,4 @@ public interface MemoryShare {
 
   /** Scales a limit on bytes or entries. The result is at least 1. */
   int of(int fullLimit);
-
-  /** How many paths the metadata cache may keep, from 1 to this limit. */
-  default int paths(int limit) {
-    return of(limit);
-  }
 }

@@ -1,7 +1,5 @@
 package io.leasefs.client.meta;
 
-import com.google.common.collect.LinkedHashMultimap;
-import com.google.common.collect.SetMultimap;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
@@ -33,11 +31,9 @@ final class CacheSession {
    *
    * @param found empty if the path does not exist
    * @param located whether chunks were requested, which needs permission to read the file
-   * @param cover see {@link Caching.Lookup#cover}
    */
-  record Entry(
-      Optional<FileLayout> found, boolean located, long fetchedNanos, Optional<FilePath> cover) {
-    static final Entry ABSENT = new Entry(Optional.empty(), false, 0, Optional.empty());
+  record Entry(Optional<FileLayout> found, boolean located, long fetchedNanos) {
+    static final Entry ABSENT = new Entry(Optional.empty(), false, 0);
 
     /** An estimate of the memory of the parts that can be large. */
     int bytes() {
@@ -55,17 +51,12 @@ final class CacheSession {
 
   private static final int CHUNK_BYTES = 512;
 
-  /**
-   * The room for the large parts of each entry, on average. When it is used up, a selective cache
-   * refuses large entries, and any other drops its oldest ones.
-   */
+  /** A selective cache takes larger entries only while it has this much room for each entry. */
   private static final long SMALL_BYTES = 1024;
-
-  /** Lets even a cache of a few paths keep large ones. */
-  private static final long MIN_BYTES = 16 << 20;
 
   final Caching.Session id;
 
+  private final int maxNames;
   private final boolean selective;
   private final Clock clock;
   private final Consumer<FilePath> dropped;
@@ -76,12 +67,7 @@ final class CacheSession {
   // Guarded by this.
   private final NavigableSet<String> sortedPaths = new TreeSet<>();
   private final Map<FileId, FilePath> pathsById = new HashMap<>();
-
-  /** All cached paths, the oldest first. */
-  private final SetMultimap<Optional<FilePath>, FilePath> byCover = LinkedHashMultimap.create();
-
   private final LentNames lent;
-  private int maxNames;
   private long releases;
   private int names;
   private long bytes;
@@ -166,18 +152,13 @@ final class CacheSession {
 
   /** The session as a request for leases must name it. */
   synchronized Caching.Session asking() {
-    return asking(/* knowsCovers= */ !selective);
-  }
-
-  private Caching.Session asking(boolean knowsCovers) {
     return new Caching.Session(
         id.id(),
         id.client(),
         id.ttlNanos(),
         releases,
         /* cooperative= */ false,
-        /* knowsAcls= */ false,
-        knowsCovers);
+        /* knowsAcls= */ false);
   }
 
   /**
@@ -216,11 +197,8 @@ final class CacheSession {
     }
     released.forEach(this::remove);
     releases++;
-    // What has just changed may change again, and a cover cannot be released in advance.
     return new Caching.Release(
-        asking(/* knowsCovers= */ false),
-        released,
-        selective ? List.of() : List.copyOf(affected.modified));
+        asking(), released, selective ? List.of() : List.copyOf(affected.modified));
   }
 
   private List<FilePath> inTheWay(AffectedPaths affected) {
@@ -253,45 +231,18 @@ final class CacheSession {
     if (!reply.leased() || ended || revocations > reply.revocations()) {
       return false;
     }
-    makeRoom(entries.containsKey(path.text()) ? 0 : 1);
     if (located || !entries.containsKey(path.text())) {
-      Entry entry =
-          new Entry(
-              reply.found().map(SharedValues::in),
-              located,
-              clock.nanos(),
-              SharedValues.of(reply.cover()));
+      Entry entry = new Entry(reply.found(), located, clock.nanos());
       int more = entry.bytes() - entries.getOrDefault(path.text(), Entry.ABSENT).bytes();
       if (selective && more > SMALL_BYTES && bytes + more > maxNames * SMALL_BYTES) {
         return false;
       }
       bytes += more;
-      Entry replaced = entries.put(path.text(), entry);
-      if (replaced != null) {
-        byCover.remove(replaced.cover(), path);
-      }
-      byCover.put(entry.cover(), path);
+      entries.put(path.text(), entry);
       sortedPaths.add(path.text());
       reply.found().ifPresent(found -> pathsById.put(found.file(), found.status().path()));
     }
     return true;
-  }
-
-  /** The master bounds only the number of paths that have leases of their own. */
-  private void makeRoom(int added) {
-    while ((entries.size() + added > maxNames && hasCovered())
-        || (!selective && bytes > Math.max(MIN_BYTES, maxNames * SMALL_BYTES))) {
-      remove(byCover.values().iterator().next());
-    }
-  }
-
-  private boolean hasCovered() {
-    return byCover.get(Optional.empty()).size() < byCover.size();
-  }
-
-  /** Changes the number of paths that the cache keeps from now on. */
-  synchronized void resize(int capacity) {
-    maxNames = capacity;
   }
 
   /** Keeps the leased parts of a page that was requested with this name and limit. */
@@ -328,22 +279,19 @@ final class CacheSession {
   }
 
   /** Reports the page that was listed instead of looking up this path. */
-  synchronized void listedFor(FilePath path, SiblingLookups.Page asked, List<FileStatus> page) {
+  synchronized void listedFor(FilePath path, List<FileStatus> page) {
     Directory directory = directories.get(path.parent().text());
     if (directory != null) {
-      directory.lookups.listed(path.name(), asked, page);
+      directory.lookups.listed(path.name(), page);
     }
   }
 
-  /** Drops a path, or all paths that it covers. */
   synchronized void remove(FilePath path) {
-    byCover.removeAll(Optional.of(path)).forEach(this::remove);
     Directory directory = directories.remove(path.text());
     names -= directory == null ? 0 : directory.listing.size();
     Entry entry = entries.remove(path.text());
     if (entry != null) {
       sortedPaths.remove(path.text());
-      byCover.remove(entry.cover(), path);
       lent.leaseEnded(path);
       bytes -= entry.bytes();
       entry.found().ifPresent(found -> pathsById.remove(found.file(), found.status().path()));

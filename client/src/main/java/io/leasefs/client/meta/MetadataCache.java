@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -28,25 +27,15 @@ import org.slf4j.LoggerFactory;
 /**
  * Answers lookups and listings under cache leases; see {@link io.leasefs.common.api.Caching}. The
  * first lookup opens a session, which lasts until the cache is idle or the leader changes. The
- * oldest entries make room for new ones. Thread-safe and non-blocking.
+ * master bounds the number of entries by revoking the oldest. Thread-safe and non-blocking.
  */
 public final class MetadataCache {
   private static final Logger log = LoggerFactory.getLogger(MetadataCache.class);
 
-  /**
-   * An idle session costs the master a request a second, and fetching an entry again costs one too.
-   * So the session stays for this long for each entry, within the next two limits.
-   */
-  private static final long IDLE_NANOS_PER_ENTRY = 1_000_000_000L;
-
-  private static final long MIN_IDLE_NANOS = 60_000_000_000L;
-  private static final long MAX_IDLE_NANOS = 3_600_000_000_000L;
+  private static final long IDLE_NANOS = 60_000_000_000L;
 
   /** Leases do not cover replica locations, so these are fetched again from time to time. */
   private static final long LOCATION_NANOS = 60_000_000_000L;
-
-  /** The least time between two such fetches in the background, however many files are read. */
-  private static final long REFRESH_NANOS = 5_000_000_000L;
 
   /** How long lookups bypass the cache after the master has refused a session. */
   private static final long REFUSED_NANOS = 60_000_000_000L;
@@ -65,7 +54,6 @@ public final class MetadataCache {
   private final boolean selective;
   private final LongAdder hits = new LongAdder();
   private final LongAdder misses = new LongAdder();
-  private final AtomicLong refreshedNanos;
   private final List<Consumer<FilePath>> listeners = new CopyOnWriteArrayList<>();
   private volatile @Nullable CacheSession current;
 
@@ -94,7 +82,6 @@ public final class MetadataCache {
     this.router = router;
     this.name = name;
     this.maxEntries = maxEntries;
-    this.refreshedNanos = new AtomicLong(edges.clock().nanos());
     router.releaseWith(() -> current);
   }
 
@@ -139,7 +126,7 @@ public final class MetadataCache {
   /** The cached first page of a file's layout; null unless the path names this file. */
   public @Nullable FileLayout cachedLayout(FilePath path, FileId file) {
     Entry entry = cached(path.text());
-    return entry != null && useLocations(path, entry)
+    return entry != null && hasLocations(entry)
         ? entry.found().filter(layout -> layout.file().equals(file)).orElse(null)
         : null;
   }
@@ -226,7 +213,7 @@ public final class MetadataCache {
     CacheSession session = current;
     if (session == null
         || listable(session, path)
-            .filter(status -> SiblingLookups.fits(status, capacity()))
+            .filter(status -> status.chunkCount() <= capacity() / 2)
             .isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
@@ -300,28 +287,9 @@ public final class MetadataCache {
     return session == null ? null : session.get(path);
   }
 
-  /**
-   * Whether an entry can answer for a layout. Old locations will do, because a reader {@link
-   * #forget}s them when they fail. They may be refreshed for later readers.
-   */
-  private boolean useLocations(FilePath path, Entry entry) {
-    long now = edges.clock().nanos();
-    boolean old = now - entry.fetchedNanos() >= LOCATION_NANOS;
-    if ((old && selective) || (!entry.located() && entry.found().isPresent())) {
-      return false;
-    }
-    CacheSession session = current;
-    long last = refreshedNanos.get();
-    if (old
-        && session != null
-        && now - last >= REFRESH_NANOS
-        && refreshedNanos.compareAndSet(last, now)) {
-      Futures.onDone(
-          fetch("open " + path, session, path, LocationCache.PAGE),
-          found -> {},
-          failure -> session.remove(path));
-    }
-    return true;
+  private boolean hasLocations(Entry entry) {
+    return edges.clock().nanos() - entry.fetchedNanos() < LOCATION_NANOS
+        && (entry.located() || entry.found().isEmpty());
   }
 
   private <T> CompletableFuture<T> lookUp(
@@ -353,7 +321,7 @@ public final class MetadataCache {
 
   private @Nullable Entry usable(FilePath path, int maxChunks) {
     Entry entry = cached(path.text());
-    if (entry != null && (maxChunks <= 0 || useLocations(path, entry))) {
+    if (entry != null && (maxChunks <= 0 || hasLocations(entry))) {
       return entry;
     }
     CacheSession session = current;
@@ -373,7 +341,7 @@ public final class MetadataCache {
     }
     return fetchPage(session, path.parent(), page.get().after(), page.get().limit())
         .thenCompose(listed -> {
-          listed.ifPresent(reply -> session.listedFor(path, page.get(), reply.statuses()));
+          listed.ifPresent(reply -> session.listedFor(path, reply.statuses()));
           Entry entry = usable(path, maxChunks);
           return entry != null
               ? CompletableFuture.completedFuture(entry.found())
@@ -447,11 +415,10 @@ public final class MetadataCache {
   }
 
   private void renew(CacheSession session, long acknowledged) {
-    if (!isInUse(session, edges.clock().nanos()) || exceedsShare(session)) {
+    if (!isInUse(edges.clock().nanos()) || exceedsShare(session)) {
       Futures.ignore(end(session));
       return;
     }
-    session.resize(capacity());
     Optional<ActivityReport> report = edges.activity().takeForRenewal();
     Futures.onDone(
         router.askTimed(
@@ -470,22 +437,21 @@ public final class MetadataCache {
   }
 
   private int capacity() {
-    return selective ? edges.memory().of(maxEntries) : edges.memory().paths(maxEntries);
+    return edges.memory().of(maxEntries);
   }
 
-  /** The master keeps the capacity with which a session was opened, so a new one may be needed. */
+  /** A session keeps the capacity with which it was opened, so a smaller one must replace it. */
   private boolean exceedsShare(CacheSession session) {
     return capacity() < maxEntries && session.size() > 2L * capacity();
   }
 
-  private synchronized boolean isInUse(CacheSession session, long now) {
+  private synchronized boolean isInUse(long now) {
     long lookups = hits() + misses();
     if (lookups != lookupsSeen) {
       lookupsSeen = lookups;
       usedNanos = now;
     }
-    long idleNanos = Math.min(MAX_IDLE_NANOS, session.size() * IDLE_NANOS_PER_ENTRY);
-    return !closed && now - usedNanos < Math.max(MIN_IDLE_NANOS, idleNanos);
+    return !closed && now - usedNanos < IDLE_NANOS;
   }
 
   /** Closing the session releases the changes that wait for it, so the entries go first. */

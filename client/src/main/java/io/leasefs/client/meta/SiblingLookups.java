@@ -6,20 +6,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides when a listing should replace the single lookups of one directory's entries. After enough
- * lookups, a directory that fits the cache is listed whole, one page for each further lookup. A
- * large directory is also listed a page ahead of a program that looks up its entries in order, as
- * {@code ls -l} does on a mount. Guarded by its session.
+ * Decides when a listing should replace the single lookups of one directory's entries. A small
+ * directory is listed whole. A large one is listed a page ahead of a program that looks up its
+ * entries in order, as {@code ls -l} does on a mount. Only a whole listing shows that a name is
+ * missing, so enough missing names have any directory listed that fits the cache, one page for each
+ * further lookup. Guarded by its session.
  */
 final class SiblingLookups {
-  /**
-   * The entries to list.
-   *
-   * @param ofWhole whether the following pages are wanted too
-   */
-  record Page(String after, int limit, boolean ofWhole) {}
+  /** The entries to list. */
+  record Page(String after, int limit) {}
 
-  private static final int MAX_ENTRIES = Caching.Listing.MAX_ENTRIES;
+  private static final Page WHOLE = new Page("", Caching.Listing.MAX_ENTRIES);
 
   /** One more lookup must precede a whole listing for each so many entries. */
   private static final int ENTRIES_PER_LOOKUP = 64;
@@ -36,19 +33,14 @@ final class SiblingLookups {
   private int lookups;
   private int missing;
 
-  /** Where a whole listing continues; empty if there is none, or a page is being fetched. */
-  private Optional<String> wholeAfter = Optional.empty();
+  /** The pages that may still be listed because of missing names. */
+  private int pagesLeft;
 
   private int ascending;
   private int pageEntries = FIRST_PAGE_ENTRIES;
 
   /** The last name that was fetched, on its own or in a page. */
   private String lastName = "";
-
-  /** Whether caching all entries of a directory leaves room for some other paths. */
-  static boolean fits(FileStatus directory, int capacity) {
-    return directory.chunkCount() <= capacity * 7L / 8;
-  }
 
   /** Counts a name that was looked up on its own. */
   void count(String name, boolean exists) {
@@ -69,35 +61,34 @@ final class SiblingLookups {
    */
   Optional<Page> claim(FileStatus directory, String name, CachedListing known, int capacity) {
     int enough = 2 + directory.chunkCount() / ENTRIES_PER_LOOKUP;
-    boolean mayStart = wholeAfter.isEmpty() && fits(directory, capacity);
-    if (mayStart && missing >= enough) {
+    if (missing >= enough && directory.chunkCount() <= capacity / 2) {
       missing = 0;
-      wholeAfter = known.continuesAfter();
-    } else if (mayStart && lookups >= enough) {
+      pagesLeft = 1 + directory.chunkCount() / WHOLE.limit();
+    }
+    Optional<String> rest = known.continuesAfter();
+    if (pagesLeft > 0 && rest.isPresent()) {
+      pagesLeft--;
+      return Optional.of(new Page(rest.get(), WHOLE.limit()));
+    }
+    if (directory.chunkCount() <= Math.min(WHOLE.limit(), capacity / 2)) {
+      if (lookups < enough) {
+        return Optional.empty();
+      }
       lookups = 0;
-      wholeAfter = Optional.of("");
+      return Optional.of(WHOLE);
     }
-    if (wholeAfter.isPresent()) {
-      Page page = new Page(wholeAfter.get(), MAX_ENTRIES, /* ofWhole= */ true);
-      wholeAfter = Optional.empty();
-      return Optional.of(page);
-    }
-    boolean small = directory.chunkCount() <= MAX_ENTRIES && fits(directory, capacity);
-    if (small || ascending < MIN_ASCENDING || name.compareTo(lastName) <= 0) {
+    if (ascending < MIN_ASCENDING || name.compareTo(lastName) <= 0) {
       return Optional.empty();
     }
     ascending = 0;
-    int limit = Math.max(1, Math.min(pageEntries, capacity / 4));
-    return Optional.of(new Page(lastName, limit, /* ofWhole= */ false));
+    return Optional.of(new Page(lastName, Math.max(1, Math.min(pageEntries, capacity / 4))));
   }
 
   /** Prepares the next page, unless this one shows that the program skips entries. */
-  void listed(String name, Page asked, List<FileStatus> page) {
-    if (asked.ofWhole() && page.size() == asked.limit()) {
-      wholeAfter = Optional.of(page.get(page.size() - 1).path().name());
-    } else if (page.stream().limit(MAX_GAP).anyMatch(entry -> entry.path().name().equals(name))) {
+  void listed(String name, List<FileStatus> page) {
+    if (page.stream().limit(MAX_GAP).anyMatch(entry -> entry.path().name().equals(name))) {
       ascending = MIN_ASCENDING;
-      pageEntries = Math.min(MAX_ENTRIES, PAGE_GROWTH * pageEntries);
+      pageEntries = Math.min(WHOLE.limit(), PAGE_GROWTH * pageEntries);
       lastName = page.get(page.size() - 1).path().name();
     }
   }

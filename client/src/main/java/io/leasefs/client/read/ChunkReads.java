@@ -2,7 +2,6 @@ package io.leasefs.client.read;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import io.leasefs.client.disk.CachedChunks;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
@@ -50,7 +49,6 @@ public final class ChunkReads {
   private final ReplicaSelector selector;
   private final PrefetchedChunks prefetched;
   private final OpenChunkReads openChunks;
-  private volatile @Nullable CachedChunks cached;
 
   public ChunkReads(ClientEdges edges, MasterRouter router) {
     this.edges = edges;
@@ -63,21 +61,6 @@ public final class ChunkReads {
   /** The chunks that direct reads find in memory. */
   public PrefetchedChunks prefetched() {
     return prefetched;
-  }
-
-  /** Makes DEFAULT reads of sealed chunks use a cache on a local disk. */
-  public void cacheIn(CachedChunks cache) {
-    cached = cache;
-  }
-
-  /** Returns the disk cache, if there is one that accepts this chunk. */
-  @Nullable CachedChunks cacheFor(ChunkLayout chunk) {
-    CachedChunks cache = cached;
-    return cache != null && CachedChunks.accepts(chunk) ? cache : null;
-  }
-
-  boolean hasCache() {
-    return cached != null;
   }
 
   OpenChunkReads openChunks() {
@@ -114,31 +97,6 @@ public final class ChunkReads {
     if (chunk.isHole()) {
       return readHole(chunk.handle().holeBytes(), offset, target, cancellation);
     }
-    CachedChunks cache = mode == ReadMode.DEFAULT && target.hasRemaining() ? cacheFor(chunk) : null;
-    if (cache == null) {
-      return readReplicas(chunk, offset, target, mode, cancellation, preferred);
-    }
-    int start = target.position();
-    return cache
-        .read(chunk, offset, target.remaining())
-        .thenCompose(hit -> {
-          if (!hit.isEmpty()) {
-            return useTarget(cancellation, sealedEnd(chunk), () -> hit.forEach(target::put));
-          }
-          Runnable store =
-              () -> cache.store(chunk, offset, target.slice(start, target.position() - start));
-          return readReplicas(chunk, offset, target, mode, cancellation, preferred)
-              .thenCompose(end -> useTarget(cancellation, end, store));
-        });
-  }
-
-  private CompletableFuture<ReadEnd> readReplicas(
-      ChunkLayout chunk,
-      long offset,
-      ByteBuffer target,
-      ReadMode mode,
-      ReadCancellation cancellation,
-      @Nullable ServerAddress preferred) {
     Reading reading = new Reading(chunk, offset, target, mode, false, cancellation);
     reading.isPart = preferred != null;
     reading.beginAt(preferred);
@@ -150,30 +108,14 @@ public final class ChunkReads {
   private static CompletableFuture<ReadEnd> readHole(
       long length, long offset, ByteBuffer target, ReadCancellation cancellation) {
     int bytes = (int) Math.min(target.remaining(), Math.max(0, length - offset));
-    return useTarget(
-        cancellation,
-        new ReadEnd(length, 1, true),
-        () -> {
-          Zeros.fill(target.slice(target.position(), bytes));
-          target.position(target.position() + bytes);
-        });
-  }
-
-  /** Ends a read with a last use of its buffer, unless the caller has taken that back. */
-  private static CompletableFuture<ReadEnd> useTarget(
-      ReadCancellation cancellation, ReadEnd end, Runnable use) {
     synchronized (cancellation) {
       if (cancellation.isCancelled()) {
         return CompletableFuture.failedFuture(cancelled());
       }
-      use.run();
+      Zeros.fill(target.slice(target.position(), bytes));
+      target.position(target.position() + bytes);
     }
-    return CompletableFuture.completedFuture(end);
-  }
-
-  private static ReadEnd sealedEnd(ChunkLayout chunk) {
-    return new ReadEnd(
-        chunk.seal().orElseThrow().lengthBytes(), chunk.configuration().version(), true);
+    return CompletableFuture.completedFuture(new ReadEnd(length, 1, true));
   }
 
   private static LeaseFsException cancelled() {
@@ -422,7 +364,9 @@ public final class ChunkReads {
 
       private void directReadEnded(boolean complete) {
         if (complete) {
-          ended(sealedEnd(chunk));
+          ended(
+              new ReadEnd(
+                  chunk.seal().orElseThrow().lengthBytes(), chunk.configuration().version(), true));
         } else if (isOpen()) {
           readOverRpc();
         } else {

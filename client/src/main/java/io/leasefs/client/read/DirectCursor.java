@@ -1,6 +1,5 @@
 package io.leasefs.client.read;
 
-import io.leasefs.client.disk.CachedChunks;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.Frame;
@@ -99,13 +98,16 @@ public final class DirectCursor implements AutoCloseable {
         // requests.
       }
     }
-    boolean buffered = hasBuffered(target.remaining());
-    int copied = buffered ? 0 : readLocally(target);
+    Transfer current = transfer;
+    int copied = current == null ? readPrefetched(target) : 0;
     if (copied > 0) {
       position += copied;
       return copied;
     }
-    Transfer current = buffered ? transfer : transferByCurrentLayout(limit);
+    boolean buffered = hasBuffered(target.remaining());
+    if (!buffered) {
+      current = transferByCurrentLayout(limit);
+    }
     if (current == null) {
       return 0;
     }
@@ -132,7 +134,6 @@ public final class DirectCursor implements AutoCloseable {
     }
     int count = target.position() - before;
     selector.hedges.earn(count);
-    store(current.chunk(), target.slice(before, count));
     position += count;
     if (position == current.end()) {
       close();
@@ -192,34 +193,10 @@ public final class DirectCursor implements AutoCloseable {
     }
   }
 
-  /** Reads from the prefetched chunks, or else from the disk cache. */
-  private int readLocally(ByteBuffer target) {
-    ChunkReads reads = source.reads();
-    boolean mayBePrefetched = transfer == null && !reads.prefetched().isEmpty();
-    ChunkLayout chunk = mayBePrefetched || reads.hasCache() ? sealedChunk(position) : null;
-    if (chunk == null) {
-      return 0;
-    }
-    int before = target.position();
-    long offset = position - chunk.fileOffset();
-    CachedChunks cache = reads.cacheFor(chunk);
-    if (mayBePrefetched && reads.prefetched().read(chunk, offset, target) > 0) {
-      store(chunk, target.slice(before, target.position() - before));
-    } else if (cache != null) {
-      cache.read(chunk, offset, target.remaining()).join().forEach(target::put);
-    }
-    if (target.position() > before) {
-      close();
-    }
-    return target.position() - before;
-  }
-
-  /** Gives the disk cache the bytes that a replica has sent for the present position. */
-  private void store(ChunkLayout chunk, ByteBuffer bytes) {
-    CachedChunks cache = source.reads().cacheFor(chunk);
-    if (cache != null) {
-      cache.store(chunk, position - chunk.fileOffset(), bytes);
-    }
+  private int readPrefetched(ByteBuffer target) {
+    PrefetchedChunks prefetched = source.reads().prefetched();
+    ChunkLayout chunk = prefetched.isEmpty() ? null : sealedChunk(position);
+    return chunk == null ? 0 : prefetched.read(chunk, position - chunk.fileOffset(), target);
   }
 
   private @Nullable Transfer transferByCurrentLayout(long limit) {

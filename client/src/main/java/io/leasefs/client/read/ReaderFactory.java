@@ -2,7 +2,6 @@ package io.leasefs.client.read;
 
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
-import io.leasefs.client.disk.CachedChunks;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MetadataCache;
@@ -40,7 +39,8 @@ public final class ReaderFactory {
     this.defaultMode = defaultMode;
     this.timeoutNanos = timeoutNanos;
     this.chunkReads = new ChunkReads(edges, masters.router());
-    this.prefetcher = metadata == null ? null : new SiblingPrefetcher(metadata, chunkReads);
+    this.prefetcher =
+        metadata == null ? null : new SiblingPrefetcher(metadata, chunkReads.prefetched());
   }
 
   public AsyncReader open(String path, ReadMode mode) {
@@ -87,12 +87,6 @@ public final class ReaderFactory {
   /** Changes are checked against these lengths, so they must not be stale. */
   public FileLengths lengths() {
     return new FileLengths(timeout -> source(currentMode(), timeout), currentMode(), timeoutNanos);
-  }
-
-  /** Makes all readers use a cache on a local disk, and the client's reports describe it. */
-  public void cacheIn(CachedChunks cache) {
-    chunkReads.cacheIn(cache);
-    edges.activity().reportDiskCache(cache::takeReport);
   }
 
   /** Drops the cached layout of a file that this client has changed. */

@@ -1,6 +1,5 @@
 package io.leasefs.client.read;
 
-import io.leasefs.client.disk.CachedChunks;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileLayout;
@@ -25,7 +24,7 @@ final class SiblingPrefetcher {
   private static final int MAX_DIRECTORIES = 64;
 
   private final MetadataCache metadata;
-  private final ChunkReads reads;
+  private final PrefetchedChunks prefetched;
 
   /** The name that was last opened in each recent directory. Guarded by this. */
   private final Map<FilePath, String> lastOpened = new LinkedHashMap<>(16, 0.75f, true);
@@ -33,30 +32,25 @@ final class SiblingPrefetcher {
   /** Whether the last small file had been prefetched. Guarded by this. */
   private boolean predicted;
 
-  SiblingPrefetcher(MetadataCache metadata, ChunkReads reads) {
+  SiblingPrefetcher(MetadataCache metadata, PrefetchedChunks prefetched) {
     this.metadata = metadata;
-    this.reads = reads;
+    this.prefetched = prefetched;
   }
 
   /** Blocks while it fetches a batch, which begins with this file. */
   void opened(FileStatus file) {
     Optional<ChunkLayout> chunk = smallChunk(file);
-    if (chunk.isEmpty() || !startsBatch(file, isLocal(chunk.get()))) {
+    if (chunk.isEmpty() || !startsBatch(file, prefetched.contains(chunk.get()))) {
       return;
     }
     List<ChunkLayout> batch = new ArrayList<>(List.of(chunk.get()));
     for (FileStatus next :
         metadata.cachedNames(file.path().parent(), file.path().name(), BATCH_FILES - 1)) {
-      smallChunk(next).filter(one -> !isLocal(one)).ifPresent(batch::add);
+      smallChunk(next).filter(one -> !prefetched.contains(one)).ifPresent(batch::add);
     }
     if (batch.size() > 1) {
-      reads.prefetched().fetch(batch);
+      prefetched.fetch(batch);
     }
-  }
-
-  private boolean isLocal(ChunkLayout chunk) {
-    CachedChunks cache = reads.cacheFor(chunk);
-    return reads.prefetched().contains(chunk) || (cache != null && cache.holds(chunk));
   }
 
   /** A program that has read one directory in order is expected to do so in the next. */

@@ -17,15 +17,4 @@ class SharedMemoryTest {
     memory.removeClient();
     assertThat(memory.of(30_000)).isEqualTo(2_500);
   }
-
-  @Test
-  void pathsFollowTheHeapBeyondTheFullSizeOfOtherCaches() {
-    assertThat(new SharedMemory(64 << 20).paths(1_000_000)).isEqualTo(4_096);
-    SharedMemory memory = new SharedMemory(1 << 30);
-    memory.addClient();
-    assertThat(memory.paths(1_000_000)).isEqualTo(262_144);
-    assertThat(memory.paths(100)).isEqualTo(100);
-    memory.addClient();
-    assertThat(memory.paths(1_000_000)).isEqualTo(112_347);
-  }
 }

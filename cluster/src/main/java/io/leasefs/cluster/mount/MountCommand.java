@@ -1,8 +1,6 @@
 package io.leasefs.cluster.mount;
 
 import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.CacheDirectory;
-import io.leasefs.cli.command.DiskCacheOptions;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.text.Printable;
@@ -16,11 +14,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import java.util.Optional;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -35,7 +31,6 @@ import picocli.CommandLine.Parameters;
         Examples:
           leasefs mount ~/leasefs --daemon
           leasefs mount /mnt/data --root /data --read-only --allow-other
-          leasefs mount /mnt/data --cache-dir /nvme/leasefs --cache-size 500GiB
         """)
 final class MountCommand extends BaseCommand {
   private static final long MAX_ID = 0xfffffffeL;
@@ -85,30 +80,21 @@ final class MountCommand extends BaseCommand {
       description = "Hide ACLs, and show modes that grant no more than they do. For NFS servers.")
   private boolean noAcls;
 
-  @Mixin private DiskCacheOptions diskCache = new DiskCacheOptions();
-
   @Option(names = "--daemon", description = "Return once mounted, and serve in the background.")
   private boolean daemon;
 
   @Override
   protected int run() throws IOException, InterruptedException {
-    LocalOwner owner = new LocalOwner(checkedId("--uid", uid), checkedId("--gid", gid), !noAcls);
-    Optional<CacheDirectory.Wanted> wanted = diskCache.parse(this::localPath);
+    MountOptions options = mountOptions();
     FuseSession.prepare().close();
     MountPoint target = MountPoint.check(mountPoint, localPath(mountPoint));
-    // Resolving links would wait for a disk that hangs.
-    Optional<Path> cached = wanted.map(it -> it.directory().toAbsolutePath().normalize());
-    if (cached.isPresent() && cached.get().startsWith(target.path())) {
-      throw usageError("--cache-dir must be outside the mount point");
-    }
     KernelVersion.warning().ifPresent(text -> warn("leasefs: warning: " + text));
     if (daemon && !Daemon.isThisProcess()) {
       return Daemon.start(target.path(), streams());
     }
     Mount.Start start =
         new Mount.Start(settings().commandConfig().timeout(), settings().masterWait(this::note));
-    try (CacheDirectory cache = new CacheDirectory(wanted, this::warn);
-        Mount mount = Mount.open(settings().mountConfig(), target, options(owner, cache), start)) {
+    try (Mount mount = Mount.open(settings().mountConfig(), target, options, start)) {
       try {
         announce(target.path(), mount.root().text());
         mount.awaitUnmount();
@@ -121,9 +107,9 @@ final class MountCommand extends BaseCommand {
     return ExitCode.DONE;
   }
 
-  private MountOptions options(LocalOwner owner, CacheDirectory cache) {
-    return new MountOptions(
-        root, readOnly, noExec, allowOther, writeBack, skipTrash, owner, cache.cache());
+  private MountOptions mountOptions() {
+    LocalOwner owner = new LocalOwner(checkedId("--uid", uid), checkedId("--gid", gid), !noAcls);
+    return new MountOptions(root, readOnly, noExec, allowOther, writeBack, skipTrash, owner);
   }
 
   private OptionalInt checkedId(String flag, @Nullable Long id) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.leasefs.cli.command.CacheDirectory;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.LeaseFsException;
@@ -19,8 +18,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
-import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -110,37 +107,6 @@ class MountTest {
       shell(
           "test $(cat t/s) = one; test $(cat t/open) = two; test -p t/p; test t/g -ef t/d/f;"
               + " test $(stat -c %h t/g) = 2; test $(stat -c %a t/d) = 710");
-    }
-  }
-
-  @Test
-  void diskCacheShowsOverwritesAndServesARemountWithoutChunkServers(@TempDir Path local)
-      throws Exception {
-    String compare = "diff -r " + local + "/set set";
-    var wanted = Optional.of(new CacheDirectory.Wanted(local.resolve("cache"), 64 << 20));
-    try (InProcessCluster cluster = InProcessCluster.start(3)) {
-      LeaseFsConfig config =
-          LeaseFsConfig.of(List.of(cluster.masterAddress())).withTimeout(Duration.ofSeconds(30));
-      shell(
-          "mkdir %1$s/set; cd %1$s/set; seq 500000 >large; seq 9 >edited; seq 5000 | split -l 100"
-              .formatted(local));
-      String overwrite =
-          "for d in . %s; do printf new | dd of=$d/set/edited conv=notrunc; done".formatted(local);
-      for (String script : List.of("cp -r " + local + "/set .", compare, overwrite, compare)) {
-        try (CacheDirectory cache = new CacheDirectory(wanted, Assertions::fail);
-            Mount _ =
-                Mount.open(
-                    config, directory, TestMountOptions.of("/", false, false, cache.cache()))) {
-          shell(script);
-        }
-      }
-      try (CacheDirectory cache = new CacheDirectory(wanted, Assertions::fail);
-          Mount _ =
-              Mount.open(
-                  config, directory, TestMountOptions.of("/", false, false, cache.cache()))) {
-        cluster.names().forEach(cluster::stopChunkServer);
-        shell(compare + " -x edited"); // Its chunk may not have been sealed when it was read.
-      }
     }
   }
 

@@ -1,9 +1,7 @@
 package io.leasefs.cluster.loopback;
 
-import io.leasefs.client.disk.DiskCache;
 import io.leasefs.fuse.MountOptions;
 import io.leasefs.fuse.fs.LocalOwner;
-import java.util.Optional;
 
 /** The options of a mount that its own user may change. */
 final class TestMountOptions {
@@ -14,11 +12,6 @@ final class TestMountOptions {
   }
 
   static MountOptions of(String root, boolean writeBack, boolean skipTrash) {
-    return of(root, writeBack, skipTrash, Optional.empty());
-  }
-
-  static MountOptions of(
-      String root, boolean writeBack, boolean skipTrash, Optional<DiskCache> diskCache) {
     return new MountOptions(
         root,
         /* readOnly= */ false,
@@ -26,8 +19,7 @@ final class TestMountOptions {
         /* allowOther= */ false,
         writeBack,
         skipTrash,
-        LocalOwner.DEFAULT,
-        diskCache);
+        LocalOwner.DEFAULT);
   }
 
   static MountOptions withWriteBack(String root) {

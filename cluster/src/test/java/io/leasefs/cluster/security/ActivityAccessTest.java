@@ -13,7 +13,6 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.ClientActivityProto;
-import io.leasefs.proto.v1.DiskCacheProto;
 import io.leasefs.proto.v1.GetActivityRequest;
 import io.leasefs.proto.v1.GetActivityResponse;
 import io.leasefs.proto.v1.NamedLoadProto;
@@ -74,14 +73,7 @@ class ActivityAccessTest {
     Map<FilePath, Load> loads = Map.of(new FilePath(directory), new Load(operations, 0, 0, 0));
     var report =
         new ActivityReport(
-            reports++,
-            1_000_000_000L,
-            false,
-            Load.NONE,
-            loads,
-            Map.of(),
-            ClientWaits.NONE,
-            DiskCacheProto.getDefaultInstance());
+            reports++, 1_000_000_000L, false, Load.NONE, loads, Map.of(), ClientWaits.NONE);
     LeaseFs.join(
         InternalAccess.files(sender)
             .router()

@@ -1,7 +1,6 @@
 package io.leasefs.common.api;
 
 import io.leasefs.common.model.FilePath;
-import io.leasefs.proto.v1.DiskCacheProto;
 import java.util.Map;
 
 /**
@@ -13,7 +12,6 @@ import java.util.Map;
  * @param total everything since the client began, which a lost report does not affect
  * @param directories the work of this period; see {@link DirectoryLoads}
  * @param accessKeys the same work by S3 access key, if the client is a gateway
- * @param diskCache has no capacity if the client has no such cache
  */
 @Internal
 public record ActivityReport(
@@ -23,8 +21,7 @@ public record ActivityReport(
     Load total,
     Map<FilePath, Load> directories,
     Map<String, Load> accessKeys,
-    ClientWaits waits,
-    DiskCacheProto diskCache) {
+    ClientWaits waits) {
   /** How often an active client reports. */
   public static final long INTERVAL_NANOS = 2_000_000_000L;
 

@@ -47,8 +47,6 @@ public final class Caching {
    * @param knowsAcls likewise, whether both sides know ACLs and file defaults. Otherwise nothing
    *     that has either is delegated, because the holder would give wrong modes or settings to the
    *     entries that it creates.
-   * @param knowsCovers in a request for shared leases, whether the reply may have a {@link
-   *     Lookup#cover}
    */
   public record Session(
       SessionId id,
@@ -56,18 +54,7 @@ public final class Caching {
       long ttlNanos,
       long releases,
       boolean cooperative,
-      boolean knowsAcls,
-      boolean knowsCovers) {
-
-    public Session(
-        SessionId id,
-        ClientId client,
-        long ttlNanos,
-        long releases,
-        boolean cooperative,
-        boolean knowsAcls) {
-      this(id, client, ttlNanos, releases, cooperative, knowsAcls, /* knowsCovers= */ false);
-    }
+      boolean knowsAcls) {
 
     /** Stands in for a session in a listing that wants locations, but no leases. */
     @Internal
@@ -122,8 +109,6 @@ public final class Caching {
    * @param readToken in secure mode, for the first chunk of {@code found}
    * @param rewritable whether the master accepts a {@link Delegating.Rewrite} of this file. It is
    *     no condition, because clients of release 0.7 refuse conditions that they do not know.
-   * @param cover if present, the path has no lease of its own. It shares one with other paths, and
-   *     may be cached until this reserved path is revoked.
    */
   public record Lookup(
       Optional<FileLayout> found,
@@ -131,8 +116,7 @@ public final class Caching {
       long revocations,
       List<Delegating.Condition> conditions,
       Optional<ChunkTokens.Token> readToken,
-      boolean rewritable,
-      Optional<FilePath> cover) {
+      boolean rewritable) {
     public Lookup {
       conditions = List.copyOf(conditions);
     }
@@ -142,14 +126,7 @@ public final class Caching {
         boolean leased,
         long revocations,
         List<Delegating.Condition> conditions) {
-      this(
-          found,
-          leased,
-          revocations,
-          conditions,
-          Optional.empty(),
-          /* rewritable= */ false,
-          Optional.empty());
+      this(found, leased, revocations, conditions, Optional.empty(), /* rewritable= */ false);
     }
 
     public Lookup(Optional<FileLayout> found, boolean leased, long revocations) {
@@ -157,12 +134,7 @@ public final class Caching {
     }
 
     public Lookup with(Optional<FileLayout> layout, Optional<ChunkTokens.Token> token) {
-      return new Lookup(layout, leased, revocations, conditions, token, rewritable, cover);
-    }
-
-    @Internal
-    public Lookup coveredBy(Optional<FilePath> lease) {
-      return new Lookup(found, leased, revocations, conditions, readToken, rewritable, lease);
+      return new Lookup(layout, leased, revocations, conditions, token, rewritable);
     }
   }
 

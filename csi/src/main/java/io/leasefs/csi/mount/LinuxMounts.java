@@ -1,7 +1,6 @@
 package io.leasefs.csi.mount;
 
 import io.leasefs.client.LeaseFsConfig;
-import io.leasefs.client.disk.DiskCache;
 import io.leasefs.fuse.Mount;
 import io.leasefs.fuse.MountOptions;
 import io.leasefs.fuse.MountPoint;
@@ -21,12 +20,9 @@ public final class LinuxMounts implements HostMounts {
 
   private final LeaseFsConfig config;
   private final Path scratch;
-  private final Optional<DiskCache> diskCache;
 
   /** Takes over the scratch directory, in which bind mounts are prepared. */
-  public LinuxMounts(LeaseFsConfig config, Path scratch, Optional<DiskCache> diskCache)
-      throws IOException {
-    this.diskCache = diskCache;
+  public LinuxMounts(LeaseFsConfig config, Path scratch) throws IOException {
     this.config = config;
     this.scratch = scratch;
     detach(scratch);
@@ -43,8 +39,7 @@ public final class LinuxMounts implements HostMounts {
             /* allowOther= */ true,
             flags.writeBack(),
             flags.skipTrash(),
-            LocalOwner.DEFAULT,
-            diskCache);
+            LocalOwner.DEFAULT);
     Mount mount = Mount.open(config, mountPoint, options);
     return new FuseMount() {
       @Override

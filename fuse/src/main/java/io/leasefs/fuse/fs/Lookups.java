@@ -12,7 +12,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileId;
-import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
 import java.util.List;
@@ -109,22 +108,12 @@ final class Lookups {
         inode.isUnlinked()
             ? Optional.empty()
             : Waits.join(delegations.permits(inode.id, inode.path, access));
-    if (permitted.isPresent() && !permitted.get()) {
-      throw Errno.EACCES.exception();
-    }
-    if (permitted.isEmpty() && !(access == FileMode.READ && hasLeasedLayout(inode))) {
+    if (permitted.isEmpty()) {
       Waits.join(delegations.settle(inode.id));
       fs.checkAccess(inode.address(), access);
+    } else if (!permitted.get()) {
+      throw Errno.EACCES.exception();
     }
-  }
-
-  /** Only those who may read get a layout, and a change of permissions revokes its lease. */
-  private boolean hasLeasedLayout(Inode inode) {
-    return Optional.ofNullable(cache().cachedStatus(inode.path.text()))
-        .filter(status -> status.id().equals(inode.id) && !status.isSymlink())
-        .flatMap(status -> ifPresent(() -> Waits.join(cache().layout(status.path()))))
-        .filter(layout -> layout.file().equals(inode.id) && leases.isLeased(layout.status()))
-        .isPresent();
   }
 
   /** Opens a reader, without a request to the master if the file is leased or written here. */

@@ -185,13 +185,9 @@ public final class ActivitySurvey {
   }
 
   private static ReportedActivityProto.Builder figures(Load load, ActivityReport latest) {
-    ReportedActivityProto.Builder figures =
-        ReportedActivityProto.newBuilder()
-            .setLoad(ActivityCodec.toProto(load))
-            .setTotal(ActivityCodec.toProto(latest.total()));
-    return latest.diskCache().getCapacityBytes() > 0
-        ? figures.setDiskCache(latest.diskCache())
-        : figures;
+    return ReportedActivityProto.newBuilder()
+        .setLoad(ActivityCodec.toProto(load))
+        .setTotal(ActivityCodec.toProto(latest.total()));
   }
 
   /** Like the order, but additive. */

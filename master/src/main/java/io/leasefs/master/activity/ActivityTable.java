@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.DoubleAdder;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,10 +41,6 @@ public final class ActivityTable {
     final Map<ClientKey, ClientActivity> clients = new ConcurrentHashMap<>();
     long detailBytes;
   }
-
-  // What the clients have reported of their disk caches in this term.
-  final DoubleAdder cacheHitBytes = new DoubleAdder();
-  final DoubleAdder cacheMissBytes = new DoubleAdder();
 
   private final Clock clock;
   private final Map<String, User> users = new ConcurrentHashMap<>();
@@ -83,8 +78,6 @@ public final class ActivityTable {
     if (entry == null || owner == null || !entry.isNew(report)) {
       return;
     }
-    cacheHitBytes.add((double) Math.max(0, report.diskCache().getNewHitBytes()));
-    cacheMissBytes.add((double) Math.max(0, report.diskCache().getNewMissBytes()));
     charge(owner, entry, -entry.chargedBytes);
     int needed = ClientActivity.bytesOf(report) + ClientActivity.bytesOf(report.waits());
     boolean fits = owner.detailBytes + detailBytes + 2L * needed <= MAX_DETAIL_BYTES;
@@ -104,20 +97,6 @@ public final class ActivityTable {
                 client
                     .map(key -> Stream.ofNullable(owner.clients.get(key)).iterator())
                     .orElseGet(() -> owner.clients.values().iterator())));
-  }
-
-  /** The size of the clients' disk caches. One that several clients share counts once. */
-  double cacheUsedBytes() {
-    Map<Long, Long> caches = new HashMap<>();
-    long now = clock.nanos();
-    clients(Optional.empty(), Optional.empty())
-        .forEachRemaining(client ->
-            client
-                .latestReport()
-                .filter(report -> !report.closing() && !client.isExpired(now))
-                .map(ActivityReport::diskCache)
-                .ifPresent(cache -> caches.merge(cache.getId(), cache.getUsedBytes(), Math::max)));
-    return caches.values().stream().mapToDouble(bytes -> (double) Math.max(0, bytes)).sum();
   }
 
   synchronized int size() {
@@ -184,7 +163,6 @@ public final class ActivityTable {
         report.total(),
         directories,
         Map.of(),
-        new ClientWaits(report.waits().master(), report.waits().locks(), Map.of()),
-        report.diskCache());
+        new ClientWaits(report.waits().master(), report.waits().locks(), Map.of()));
   }
 }

@@ -54,7 +54,6 @@ public final class CacheGate implements ProposalGate {
   private final Waiters waiters;
   private final ActivityTable activity;
   final PendingWrites pending = new PendingWrites();
-  final CoverGrants covers;
 
   /** The requests that are not operations, and keep delegations from being granted. */
   final PendingWrites recalling = new PendingWrites();
@@ -76,7 +75,6 @@ public final class CacheGate implements ProposalGate {
     this.leaderCheck = leaderCheck;
     this.tasks = context.tasks();
     this.table = table;
-    this.covers = new CoverGrants(table, pending);
     this.hasSessions = hasSessions;
     this.waiters = waiters;
   }
@@ -90,7 +88,6 @@ public final class CacheGate implements ProposalGate {
     }
     WriteSet writes = metadata.read(view -> new WriteSet(operation, view));
     pending.add(writes);
-    covers.beforeChange(writes, clock.nanos());
     CompletableFuture<Committed> result = new CompletableFuture<>();
     boolean waits =
         waiters.enter(

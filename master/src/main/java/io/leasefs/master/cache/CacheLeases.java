@@ -13,7 +13,6 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.activity.ActivityTable;
@@ -23,7 +22,6 @@ import io.leasefs.master.cache.lease.CacheHolders;
 import io.leasefs.master.cache.lease.CacheLeaseListing;
 import io.leasefs.master.cache.lease.CacheLeaseTable;
 import io.leasefs.master.cache.lease.CacheLeaseTable.Scope;
-import io.leasefs.master.cache.lease.Covers;
 import io.leasefs.master.cache.lease.HolderSearch;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.mirror.lease.SiteLeases;
@@ -420,31 +418,22 @@ public final class CacheLeases {
               && (session.knowsAcls() || session.understands(view.stat(canonical)));
       boolean rewritable = held && found.isPresent() && view.isRewritable(found.get().file());
       return new Caching.Lookup(
-          found,
-          held,
-          holder.revocations(),
-          conditions,
-          Optional.empty(),
-          rewritable,
-          Optional.empty());
+          found, held, holder.revocations(), conditions, Optional.empty(), rewritable);
     }
     table.release(holder, session.releases(), List.of()); // A late release must not end this lease.
     boolean cacheable = view.isCacheable(path);
     if (cacheable) {
       table.delegations().countRead(holder, path, clock.nanos());
     }
-    Optional<FileStatus> status = found.map(FileLayout::status);
-    boolean stable = !Covers.isCover(path) && !gate.pending.mayChange(view, path, status);
-    Optional<FilePath> cover =
-        stable && session.knowsCovers()
-            ? gate.covers.grant(holder, view, path, status, clock.nanos())
-            : Optional.empty();
-    boolean leased = cover.isPresent() || (cacheable && stable && table.grant(holder, path));
+    boolean leased =
+        cacheable
+            && !gate.pending.mayChange(view, path, found.map(FileLayout::status))
+            && table.grant(holder, path);
     if (!leasesUnpublished) {
       leasesUnpublished = true;
       tasks.background(this::afterLeasing); // outside the state's lock
     }
-    return new Caching.Lookup(found, leased, holder.revocations()).coveredBy(cover);
+    return new Caching.Lookup(found, leased, holder.revocations());
   }
 
   /**
@@ -454,15 +443,10 @@ public final class CacheLeases {
    */
   public Caching.Lookup upToDate(Caching.Session session, FilePath path, Caching.Lookup lookup) {
     CacheHolder holder = findActive(session);
-    if (holder == null || holder.revocations() == lookup.revocations()) {
-      return lookup;
-    }
-    FilePath lease = lookup.cover().orElse(path);
-    // A file with several names has several covers, of which any may have been evicted.
-    boolean leased =
-        lookup.leased() && !lease.equals(Covers.ALL_LINKS) && table.isGranted(holder, lease);
-    return new Caching.Lookup(lookup.found(), leased, holder.revocations())
-        .coveredBy(lookup.cover());
+    return holder == null || holder.revocations() == lookup.revocations()
+        ? lookup
+        : new Caching.Lookup(
+            lookup.found(), lookup.leased() && table.isGranted(holder, path), holder.revocations());
   }
 
   /** Files take precedence over leases when the heap is nearly full. */

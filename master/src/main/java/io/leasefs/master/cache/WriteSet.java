@@ -8,9 +8,7 @@ import io.leasefs.common.api.Touch;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.cache.lease.CacheLeaseTable.Scope;
-import io.leasefs.master.cache.lease.Covers;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.ChangeRules;
 import io.leasefs.master.state.StateView;
@@ -29,9 +27,6 @@ import java.util.Set;
 final class WriteSet {
   /** The leases that must end before the operation is logged. */
   final Set<Scope> scopes = new LinkedHashSet<>();
-
-  /** The covers among those leases that end because of a single file. */
-  final Set<FilePath> covers = new LinkedHashSet<>();
 
   /** What it reads or changes, which no other client may hold a delegation of. */
   final Set<Scope> reach = new LinkedHashSet<>();
@@ -102,7 +97,7 @@ final class WriteSet {
       case Operation.ChangeMirror o when endsDelegations(o.transition().step()) ->
           reachesSubtree(view, o.transition().directory());
       case Operation.AdoptReplicas o -> mayReopen(view, o.chunk());
-      case Operation.AdoptReplacement o -> changesChunks(view, o.file());
+      case Operation.AdoptReplacement o -> modifies(view, o.file());
       case Operation.DisownReplicas o -> mayReopen(view, o.chunk());
       case Operation.BeginReconfiguration o -> mayReopen(view, o.chunk());
       case Operation.RecoverReconfiguration o -> continuesChange(view, o.chunk());
@@ -158,18 +153,6 @@ final class WriteSet {
           Operation.MirrorOperation _,
           Operation.RefuseRequest _,
           Operation.Barrier _ -> {}
-    }
-    scopes.forEach(scope -> findCover(view, scope.path()));
-    covers.forEach(cover -> scopes.add(Scope.ofPath(cover)));
-    paths.addAll(covers);
-  }
-
-  /** A snapshot refuses every change that names a path in it, so its cover can stay. */
-  private void findCover(StateView view, FilePath path) {
-    if (view.nameCount(path) > 0 && view.snapshotAbove(path).isEmpty()) {
-      FileStatus file = view.stat(path);
-      (file.hasOtherNames() ? Covers.ofLinks(path.parent()) : Covers.ofFiles(path.parent()))
-          .ifPresent(covers::add);
     }
   }
 
@@ -283,14 +266,6 @@ final class WriteSet {
     view.path(file).ifPresent(path -> modifies(view, path));
   }
 
-  /** Unlike a client's change, this can reach a file in snapshots. */
-  private void changesChunks(StateView view, FileId file) {
-    modifies(view, file);
-    for (FilePath name : view.paths(file)) {
-      view.snapshotAbove(name).flatMap(Covers::ofFiles).ifPresent(covers::add);
-    }
-  }
-
   /** No holder caches a file whose chunk is changing, and a holder's flush may need the chunk. */
   private void continuesChange(StateView view, ChunkHandle handle) {
     mayReopen(view, handle);
@@ -302,7 +277,7 @@ final class WriteSet {
     view.chunk(handle)
         .ifPresent(chunk -> {
           if (chunk.isSealed()) {
-            view.references().of(chunk).forEach(one -> changesChunks(view, one.file()));
+            view.references().of(chunk).forEach(one -> modifies(view, one.file()));
           } else {
             files.add(chunk.spec().file());
           }

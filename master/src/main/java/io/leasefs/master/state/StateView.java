@@ -403,21 +403,6 @@ public abstract sealed class StateView permits MetadataState {
     return files.isCacheable(path);
   }
 
-  /** Like {@link #isCacheable}, but a file may have other names, through which it can change. */
-  public boolean isSettled(FilePath path) {
-    return files.isSettled(path);
-  }
-
-  /** The names of the listed file at this path, including deleted ones; 0 if there is none. */
-  public int nameCount(FilePath path) {
-    return files.nameCount(path);
-  }
-
-  /** The root of the snapshot that a path is below, whether or not the path exists. */
-  public Optional<FilePath> snapshotAbove(FilePath path) {
-    return files.snapshotAbove(path);
-  }
-
   /** Whether a delegation's holder can predict the outcome of a change at this path. */
   public boolean isPlain(FilePath path, FilePath delegation) {
     return files.isPlain(path, delegation);

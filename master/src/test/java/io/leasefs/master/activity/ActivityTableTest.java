@@ -16,7 +16,6 @@ import io.leasefs.common.rpc.codec.ActivityCodec;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.ActivityReportProto;
-import io.leasefs.proto.v1.DiskCacheProto;
 import io.leasefs.proto.v1.GetActivityRequest;
 import io.leasefs.proto.v1.GetActivityResponse;
 import io.leasefs.proto.v1.LoadProto;
@@ -30,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class ActivityTableTest {
-  private static final DiskCacheProto NO_CACHE = DiskCacheProto.getDefaultInstance();
   private static final long SECOND = 1_000_000_000L;
 
   private long now;
@@ -149,8 +147,7 @@ class ActivityTableTest {
   @Test
   void aRepeatedReportCountsOnceAndThatOfAKilledClientEnds() {
     var waits = new ClientWaits(new Wait(1, 5), Wait.NONE, Map.of());
-    var report =
-        new ActivityReport(1, SECOND, false, Load.NONE, Map.of(), Map.of(), waits, NO_CACHE);
+    var report = new ActivityReport(1, SECOND, false, Load.NONE, Map.of(), Map.of(), waits);
     table.report("", id(1), report);
     table.report("", id(1), report);
     assertThat(sampleOf(1).getTimeSpent().getReported()).isEqualTo(toProto(waits));
@@ -201,33 +198,7 @@ class ActivityTableTest {
   private static ActivityReport report(
       long number, long spanNanos, boolean closing, Map<FilePath, Load> directories) {
     return new ActivityReport(
-        number, spanNanos, closing, Load.NONE, directories, Map.of(), ClientWaits.NONE, NO_CACHE);
-  }
-
-  @Test
-  void sharedDiskCacheCountsOnceAndItsHitsOutlastItsClients() {
-    DiskCacheProto cache =
-        DiskCacheProto.newBuilder()
-            .setId(7)
-            .setCapacityBytes(100)
-            .setUsedBytes(40)
-            .setHitBytes(30)
-            .setNewHitBytes(5)
-            .setNewMissBytes(2)
-            .build();
-    var report =
-        new ActivityReport(
-            1, SECOND, false, Load.NONE, Map.of(), Map.of(), ClientWaits.NONE, cache);
-    table.report("", id(1), report);
-    table.report("", id(1), report);
-    table.report("", id(2), report);
-    assertThat(sampleOf(1).getClients(0).getReported().getDiskCache()).isEqualTo(cache);
-    assertThat(table.cacheUsedBytes()).isEqualTo(40);
-
-    now += 2 * ClientActivity.BUCKET_NANOS;
-    assertThat(table.cacheUsedBytes()).isZero();
-    assertThat(table.cacheHitBytes.sum()).isEqualTo(10);
-    assertThat(table.cacheMissBytes.sum()).isEqualTo(4);
+        number, spanNanos, closing, Load.NONE, directories, Map.of(), ClientWaits.NONE);
   }
 
   private static Optional<Identity> user(String name) {

@@ -54,17 +54,8 @@ public final class LocalDisk implements Disk {
 
   /** With {@code directWrites}, {@link DiskFile#writeUncached} uses direct I/O. */
   public LocalDisk(Path root, boolean directWrites) throws IOException {
-    this(directWrites, Files.createDirectories(root).toRealPath());
-  }
-
-  /** Uses an existing directory by this very path, such as a link in {@code /proc/self/fd}. */
-  public static LocalDisk unresolved(Path root) throws IOException {
-    return new LocalDisk(/* directWrites= */ false, root);
-  }
-
-  private LocalDisk(boolean directWrites, Path root) throws IOException {
     this.directWrites = directWrites;
-    this.root = root;
+    this.root = Files.createDirectories(root).toRealPath();
     this.rootInode = inode(this.root);
     this.fileSystems = new DataFileSystems(this.root);
   }

@@ -32,31 +32,22 @@ public final class CacheWorkload {
   static final List<FilePath> CHANGED =
       Stream.of("/c/a", "/c/b", "/c/a/x", "/c/b/x", "/c/a/x/y").map(FilePath::new).toList();
 
-  private static final FilePath TOP = new FilePath("/c");
-
   /** Includes files that {@link SmallFileWorkload} writes, reopens and deletes. */
   static final List<FilePath> READ =
       Stream.concat(
               CHANGED.stream(),
-              Stream.of(
-                      "/c",
-                      "/small",
-                      "/small/1-1",
-                      "/small/2-1",
-                      "/c/.snapshot/s/a",
-                      "/c/.snapshot/s/a/x")
-                  .map(FilePath::new))
+              Stream.of("/c", "/small", "/small/1-1", "/small/2-1").map(FilePath::new))
           .toList();
 
   static final int MAX_LISTED = 8;
 
   public final MasterRouter router;
   public final MetadataCache cache;
-  public final NamespaceClient namespace;
 
   /** Without retries, and without the checks of a client's calls. */
   public final List<MasterApi> masters;
 
+  private final NamespaceClient namespace;
   private final SimulatedProcess process;
   private final Swarm swarm;
   private final CacheRules rules;
@@ -166,16 +157,13 @@ public final class CacheWorkload {
 
   private CompletableFuture<?> change(FilePath path, FilePath other) {
     Optional<Integer> mode = Optional.of(random.nextInt(0777));
-    return switch (random.nextInt(15)) {
+    return switch (random.nextInt(9)) {
       case 0, 1 -> change(path, new PathChange.Rename(other, true));
       case 2 -> change(path, new PathChange.Delete(true, false, false));
       case 3 -> change(path, new PathChange.Restore());
-      case 4, 5 ->
+      case 4 ->
           change(path, new PathChange.SetAttributes(Optional.empty(), mode, Optional.empty()));
-      case 6, 7 -> put(path.parent().child(FilePath.HIDDEN_PREFIX + random.nextInt(1_000)), other);
-      case 8, 9 -> change(path, new PathChange.CreateLink(other));
-      case 10 -> router.change("snapshot", (master, id) -> master.createSnapshot(id, TOP, "s"));
-      case 11 -> router.change("delete", (master, id) -> master.deleteSnapshot(id, TOP, "s"));
+      case 5 -> put(path.parent().child(FilePath.HIDDEN_PREFIX + random.nextInt(1_000)), other);
       default -> change(path, new PathChange.Mkdir(true, 0755));
     };
   }

@@ -81,9 +81,7 @@ public enum Workload {
   /** Files are changed in place, and keep their content. It runs with {@link #BUCKETS}. */
   CONTENTS(1),
   /** A client follows all changes, falls behind and restarts, while the masters keep few. */
-  FOLLOWERS(4),
-  /** A client reads through a cache on a disk that fails, while the files are overwritten. */
-  DISK_CACHE(7);
+  FOLLOWERS(4);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

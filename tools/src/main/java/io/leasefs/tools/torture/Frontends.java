@@ -96,10 +96,6 @@ public final class Frontends implements AutoCloseable {
         command(cluster, config, "mount", point.toString(), "--timeout", timeout.toSeconds() + "s");
     if (name.equals(WRITE_BACK_MOUNT)) {
       command.command().add("--write-back");
-    } else {
-      // It outlasts the mount's restarts, and is small enough to evict.
-      String cache = cluster.directory().resolve(name + "-cache").toAbsolutePath().toString();
-      command.command().addAll(List.of("--cache-dir", cache, "--cache-size", "16MiB"));
     }
     return new GuardedProcess(name, command, point.toString(), Optional.of(point), log(name));
   }

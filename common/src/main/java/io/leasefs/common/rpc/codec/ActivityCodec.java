@@ -1,7 +1,6 @@
 package io.leasefs.common.rpc.codec;
 
 import com.google.common.collect.Iterables;
-import com.google.protobuf.UnknownFieldSet;
 import io.leasefs.common.api.Activity;
 import io.leasefs.common.api.ActivityReport;
 import io.leasefs.common.api.ClientWaits;
@@ -39,9 +38,6 @@ public final class ActivityCodec {
             .setClosing(report.closing())
             .setTotal(toProto(report.total()))
             .setWaits(toProto(report.waits()));
-    if (report.diskCache().getCapacityBytes() > 0) {
-      proto.setDiskCache(report.diskCache());
-    }
     report.directories().forEach((path, load) -> proto.addDirectories(named(path.text(), load)));
     report.accessKeys().forEach((key, load) -> proto.addAccessKeys(named(key, load)));
     return proto.build();
@@ -66,10 +62,7 @@ public final class ActivityCodec {
         toModel(proto.getTotal()),
         directories,
         accessKeys,
-        toModel(proto.getWaits()),
-        proto.getDiskCache().toBuilder()
-            .setUnknownFields(UnknownFieldSet.getDefaultInstance())
-            .build());
+        toModel(proto.getWaits()));
   }
 
   public static ActivityOrderProto toProto(Activity.Order order) {

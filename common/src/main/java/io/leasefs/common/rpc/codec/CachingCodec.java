@@ -47,7 +47,6 @@ public final class CachingCodec {
         .setReleases(from.releases())
         .setCooperative(from.cooperative())
         .setKnowsAcls(from.knowsAcls())
-        .setKnowsCovers(from.knowsCovers())
         .build();
   }
 
@@ -58,8 +57,7 @@ public final class CachingCodec {
         from.getTtlNanos(),
         from.getReleases(),
         from.getCooperative(),
-        from.getKnowsAcls(),
-        from.getKnowsCovers());
+        from.getKnowsAcls());
   }
 
   public static CacheRenewalProto toProto(Caching.Renewal from) {
@@ -199,7 +197,6 @@ public final class CachingCodec {
             .setLeased(from.leased())
             .setRevocations(from.revocations())
             .setRewritable(from.rewritable())
-            .setCover(from.cover().map(FilePath::text).orElse(""))
             .addAllConditions(ProtoCodec.each(from.conditions(), CONDITION::toProto));
     from.found().ifPresent(layout -> to.setFound(ProtoCodec.toProto(layout)));
     from.readToken().ifPresent(token -> to.setReadToken(TokenCodec.toProto(token)));
@@ -213,8 +210,7 @@ public final class CachingCodec {
         from.getRevocations(),
         ProtoCodec.each(from.getConditionsList(), CONDITION::toModel),
         optional(from.hasReadToken(), from.getReadToken(), TokenCodec::toModel),
-        from.getRewritable(),
-        optionalPath(from.getCover()));
+        from.getRewritable());
   }
 
   public static AllowanceProto toProto(Delegating.Allowance from) {

@@ -18,8 +18,6 @@ public final class CacheHolder implements Blocker {
   /** The most revocations in one reply. */
   static final int PAGE = 256;
 
-  private static final int MANY_LEASES = 1_024;
-
   final int maxLeases;
   final long openedNanos;
 
@@ -67,11 +65,6 @@ public final class CacheHolder implements Blocker {
     return ending;
   }
 
-  /** Whether it should share leases among files, although more changes then have to wait for it. */
-  public boolean hasManyLeases() {
-    return granted >= Math.min(MANY_LEASES, maxLeases / 2);
-  }
-
   /** The directories of its delegations, recalled or not. */
   public List<FilePath> directories() {
     return delegations.stream().map(one -> one.directory).toList();
@@ -95,8 +88,7 @@ public final class CacheHolder implements Blocker {
     if (acknowledgedByRenewal != acknowledged || unacknowledged.isEmpty()) {
       return List.of();
     }
-    List<FilePath> page =
-        unacknowledged.stream().limit(PAGE).map(one -> Covers.shown(one.path())).toList();
+    List<FilePath> page = unacknowledged.stream().limit(PAGE).map(CacheRevocation::path).toList();
     while (sentNanos.size() < page.size()) {
       sentNanos.add(now);
     }

@@ -100,11 +100,6 @@ public final class CacheLeaseTable {
     return shared.isGranted(holder, path);
   }
 
-  /** Whether anybody has a shared lease on this path, revoked or not. */
-  public boolean isLeased(FilePath path) {
-    return shared.hasAny(Scope.ofPath(path));
-  }
-
   /**
    * Revokes the shared leases in these scopes. Returns what a change there must wait for; null if
    * nobody can answer from such a lease any more.

@@ -74,10 +74,6 @@ public final class HolderSearch {
         countDelegation(delegations.next());
       } else if (above != null) {
         countPath(above.text());
-        if (!above.equals(path)) {
-          Covers.ofFiles(above).map(FilePath::text).ifPresent(this::countPath);
-          Covers.ofLinks(above).map(FilePath::text).ifPresent(this::countPath);
-        }
         above = above.isRoot() ? null : above.parent();
       } else if (below != null) {
         countPath(below);

@@ -22,9 +22,6 @@ final class SharedLease implements CacheRevocation {
   @Nullable SharedLease older;
   @Nullable SharedLease newer;
 
-  /** For a cover, how often it has been granted, up to the largest value. Otherwise 1. */
-  short grants = 1;
-
   SharedLease(CacheHolder holder, LeasedPath leased) {
     this.holder = holder;
     this.leased = leased;

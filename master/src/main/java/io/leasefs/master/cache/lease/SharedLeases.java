@@ -30,7 +30,7 @@ final class SharedLeases {
   /** The memory of a path with its entries in both maps, without its characters. */
   private static final int PATH_BYTES = 176;
 
-  /** Bounds the work of one request for a delegation. */
+  /** More than one mount's own leases and the foreign ones that a delegation may revoke. */
   private static final int MAX_COUNTED = 100_000;
 
   /** A holder loses at most one in so many of its leases to make room at one time. */
@@ -80,9 +80,6 @@ final class SharedLeases {
     LeasedPath leased = all.get(path.text());
     SharedLease held = leased == null ? null : leased.find(holder);
     if (held != null) {
-      if (held.grants < Short.MAX_VALUE && Covers.isCover(path)) {
-        held.grants++;
-      }
       return !held.revoked;
     }
     if (holder.unacknowledged() >= holder.maxLeases) {
@@ -133,7 +130,7 @@ final class SharedLeases {
     return lastIn(scope) != null;
   }
 
-  /** Whether other clients cache more paths than this in a tree, or it has too many to count. */
+  /** Whether other clients have more leases than this in a tree, or it has too many to count. */
   boolean hasMoreForeign(FilePath tree, ClientId client, int maxForeign) {
     int counted = 0;
     int foreign = 0;
@@ -143,10 +140,7 @@ final class SharedLeases {
     for (LeasedPath leased : Iterables.concat(top, below(all, tree).values())) {
       for (SharedLease lease = leased.first(); lease != null; lease = lease.next) {
         counted++;
-        foreign +=
-            lease.holder.removed || lease.holder.session().client().equals(client)
-                ? 0
-                : lease.grants;
+        foreign += lease.holder.removed || lease.holder.session().client().equals(client) ? 0 : 1;
         if (foreign > maxForeign || counted > MAX_COUNTED) {
           return true;
         }

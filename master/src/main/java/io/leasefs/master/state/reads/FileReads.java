@@ -7,7 +7,6 @@ import io.leasefs.common.api.MasterApi.OpenChunk;
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
-import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.FileDetails;
@@ -50,8 +49,6 @@ public final class FileReads {
 
   /** The most that an open chunk takes in a message, besides its path. */
   private static final int OPEN_CHUNK_BYTES = 32;
-
-  private static final String SNAPSHOTS = "/" + SnapshotApi.DIRECTORY_NAME + "/";
 
   private static final long VERSION_MULTIPLIER = 0x9E3779B97F4A7C15L;
 
@@ -195,45 +192,20 @@ public final class FileReads {
   }
 
   public boolean isCacheable(FilePath path) {
-    // A change through one name would not revoke the leases on the others.
     return path.anchor().isEmpty()
-        && (!(namespace.lookup.tryFind(path) instanceof Inode.File file)
-            || (!namespace.tree.links.hasSeveralNames(file) && isSettled(file)));
-  }
-
-  public boolean isSettled(FilePath path) {
-    return path.anchor().isEmpty()
-        && (!(namespace.lookup.tryFind(path) instanceof Inode.File file) || isSettled(file));
-  }
-
-  private boolean isSettled(Inode.File file) {
-    return !Names.startsHidden(file.name)
-        && namespace.writers.openings(new FileId(file.id)).isEmpty()
-        && chunks.inUse(new FileId(file.id)).stream()
-            .noneMatch(
-                chunk -> chunks.unsealed().contains(chunk) || chunks.changing().contains(chunk));
-  }
-
-  public int nameCount(FilePath path) {
-    return path.anchor().isEmpty()
-            && namespace.lookup.tryFind(path) instanceof Inode.File file
-            && !Names.startsHidden(file.name)
-        ? namespace.tree.links.entries(file).size()
-        : 0;
-  }
-
-  public Optional<FilePath> snapshotAbove(FilePath path) {
-    int start = path.text().indexOf(SNAPSHOTS);
-    int end = start < 0 ? -1 : path.text().indexOf('/', start + SNAPSHOTS.length());
-    if (end < 0) {
-      return Optional.empty();
-    }
-    FilePath root = new FilePath(path.text().substring(0, end));
-    return namespace.lookup.tryFind(root.parent()) instanceof Inode.Directory holder
-            && holder.holdsSnapshots
-            && namespace.lookup.tryFind(root) != null
-        ? Optional.of(root)
-        : Optional.empty();
+        && switch (namespace.lookup.tryFind(path)) {
+          case null -> true;
+          case Inode.Directory _ -> true;
+          case Inode.Link _ -> false;
+          // A change through one name would not revoke the leases on the others.
+          case Inode.File file when namespace.tree.links.hasSeveralNames(file) -> false;
+          case Inode.File file ->
+              !Names.startsHidden(file.name)
+                  && namespace.writers.openings(new FileId(file.id)).isEmpty()
+                  && chunks.inUse(new FileId(file.id)).stream()
+                      .noneMatch(chunk ->
+                          chunks.unsealed().contains(chunk) || chunks.changing().contains(chunk));
+        };
   }
 
   /**
