@@ -7,25 +7,16 @@ import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.AppendPermits;
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.meta.FileErrors;
-import io.leasefs.client.meta.MasterRouter;
-import io.leasefs.client.write.HiddenSibling;
 import io.leasefs.client.write.UnclosedWriters;
-import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.small.SmallFileClient;
-import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.Internal;
 import io.leasefs.common.api.MasterApi;
-import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FeatureLevel;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.model.Loops;
 import io.leasefs.common.model.PublishOptions;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -33,8 +24,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * Writes many small files, sharing round trips and log entries between them. Each file appears
@@ -44,7 +33,7 @@ import java.util.function.Supplier;
  * <p>Failures are reported only through each file's future, so check them all.
  */
 public final class BulkWriter implements AutoCloseable {
-  /** The largest content that every cluster accepts; see {@link #maxFileBytes}. */
+  /** The largest content accepted. Write larger files with {@link LeaseFs#put}. */
   public static final int MAX_FILE_BYTES = SmallFiles.MAX_FILE_BYTES;
 
   private static final long MAX_PENDING_BYTES = 16L << 20;
@@ -82,15 +71,6 @@ public final class BulkWriter implements AutoCloseable {
     this.openWriters = openWriters;
   }
 
-  /**
-   * The largest content accepted: 1 MiB, or {@link #MAX_FILE_BYTES} if the cluster's upgrade from
-   * release 0.7 was not finalized when the client connected. Write larger files with {@link
-   * LeaseFs#put}.
-   */
-  public int maxFileBytes() {
-    return smallFiles.maxFileBytes();
-  }
-
   /** Starts writing a file that must not exist yet. */
   public CompletableFuture<FileStatus> put(String path, ByteBuffer content, CreateOptions options) {
     return put(path, content, options, false, Optional.empty());
@@ -122,66 +102,6 @@ public final class BulkWriter implements AutoCloseable {
       Optional<Long> modifiedMillis,
       PublishOptions publish) {
     int length = content.remaining();
-    return submit(
-        length,
-        () -> {
-          checkLength(path, length);
-          return start(List.of(), path, content, options, replace, modifiedMillis, publish);
-        });
-  }
-
-  /**
-   * Starts writing a file that has these settings, such as an owner, when it appears. No change can
-   * follow a put in a group, so the file is created hidden, changed and published, each in a batch.
-   *
-   * @param content is not copied
-   */
-  @Internal
-  public CompletableFuture<FileStatus> put(
-      Publication to, ByteBuffer content, CreateOptions options, List<PathChange> settings) {
-    FilePath hidden = HiddenSibling.of(to.target(), files.files.edges().random().nextLong());
-    Function<AsyncAppender, CompletableFuture<FileStatus>> finish =
-        file ->
-            Futures.start(() -> batched(FilePath.ofId(file.status().id()), settings))
-                .thenCompose(changed -> smallFiles.publish(file, content, to))
-                .exceptionallyCompose(thrown -> discard(file, hidden, Futures.failureOf(thrown)));
-    Supplier<CompletableFuture<FileStatus>> write =
-        () -> smallFiles.create(options.request(hidden)).thenCompose(finish);
-    return FileErrors.withPath(to.target(), submit(to.target(), content.remaining(), write))
-        .exceptionally(thrown -> {
-          throw HiddenSibling.withTarget(Futures.failureOf(thrown), hidden, to.target());
-        });
-  }
-
-  /** If the master does not answer, it deletes the hidden file when the session ends. */
-  private CompletableFuture<FileStatus> discard(
-      AsyncAppender file, FilePath hidden, LeaseFsException failure) {
-    CompletableFuture<FileStatus> failed = CompletableFuture.failedFuture(failure);
-    if (MasterRouter.isUnanswered(failure)) {
-      return failed;
-    }
-    Futures.ignore(smallFiles.closeLater(file));
-    return Futures.andFinally(
-        failed, () -> batched(hidden, List.of(PathChange.Delete.entryPermanently())));
-  }
-
-  /** Starts an atomic group of changes of one path, which shares a batch with the puts. */
-  @Internal
-  public CompletableFuture<FileStatus> apply(FilePath path, List<PathChange> changes) {
-    return submit(path, 0, () -> batched(path, changes));
-  }
-
-  private CompletableFuture<FileStatus> batched(FilePath path, List<PathChange> changes) {
-    return smallFiles.applyBatched(path, new ChangeGroup(Loops.map(changes, one -> one.at(path))));
-  }
-
-  private CompletableFuture<FileStatus> submit(
-      FilePath path, int length, Supplier<CompletableFuture<FileStatus>> work) {
-    return submit(length, () -> files.activity().write(path.text(), work, status -> length));
-  }
-
-  private CompletableFuture<FileStatus> submit(
-      int length, Supplier<CompletableFuture<FileStatus>> work) {
     try {
       permits.acquire(length);
     } catch (InterruptedException cause) {
@@ -189,18 +109,23 @@ public final class BulkWriter implements AutoCloseable {
     }
     Pending put = new Pending(length, new CompletableFuture<>(), new CompletableFuture<>());
     pending.add(put);
+    CompletableFuture<FileStatus> written =
+        Futures.start(() -> {
+          checkLength(path, length);
+          return start(List.of(), path, content, options, replace, modifiedMillis, publish);
+        });
     CompletableFuture<FileStatus> result = new CompletableFuture<>();
     Futures.onDone(
-        Futures.start(work),
+        written,
         status -> deliver(put, () -> result.complete(status)),
         failure -> deliver(put, () -> result.completeExceptionally(failure)));
     return result;
   }
 
-  private void checkLength(String path, int length) {
-    if (length > maxFileBytes()) {
+  private static void checkLength(String path, int length) {
+    if (length > MAX_FILE_BYTES) {
       throw invalid(
-          path + ": " + length + " bytes exceed the bulk limit of " + maxFileBytes(),
+          path + ": " + length + " bytes exceed the bulk limit of " + MAX_FILE_BYTES,
           "write it with LeaseFs.put");
     }
   }

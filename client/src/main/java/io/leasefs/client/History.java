@@ -1,9 +1,7 @@
 package io.leasefs.client;
 
-import com.google.common.base.Suppliers;
 import com.google.common.primitives.Longs;
 import io.leasefs.client.blocking.MasterCalls;
-import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.history.FormerStates;
 import io.leasefs.client.history.HistoryPlanner;
 import io.leasefs.client.history.Plan;
@@ -21,7 +19,6 @@ import io.leasefs.common.api.Versions.Store;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.VersionId;
@@ -211,11 +208,7 @@ public final class History {
           Changes.Page page = changes(query);
           checkLimit(path, records.addAndGet(page.changes().size()) / READS_PER_ENTRY);
           return page;
-        },
-        Suppliers.memoize(() ->
-            Waits.join(masters.router().currentGreeting())
-                .featureLevel()
-                .has(Feature.PRIVATE_LINKS)));
+        });
   }
 
   /** A master of the last release has made no records, like one that is not finalized. */

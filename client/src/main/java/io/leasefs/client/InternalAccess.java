@@ -12,16 +12,12 @@ import io.leasefs.client.lock.RangeSession;
 import io.leasefs.client.lookup.Lookups;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
-import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /** Gives LeaseFS's own modules the parts of a client. Not an API: any release may change it. */
@@ -47,12 +43,6 @@ public final class InternalAccess {
 
   public static Lookups lookups(LeaseFs client) {
     return client.lookups;
-  }
-
-  /** Builds the changes that {@link LeaseFs#changeAcl} would send at the present feature level. */
-  public static BiFunction<FileStatus, Acl, List<PathChange.At>> aclChanges(LeaseFs client) {
-    boolean conditional = client.hasConditionalAcls();
-    return (entry, acl) -> LeaseFs.aclChanges(entry, acl, conditional);
   }
 
   /** See {@link io.leasefs.client.meta.MasterRouter#unusable}. */

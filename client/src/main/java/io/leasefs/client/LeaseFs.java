@@ -195,9 +195,7 @@ public final class LeaseFs implements AutoCloseable {
             .orElse(null);
     this.masters = new MasterCalls(clock, router, smallFiles, config.clusterId());
     this.readers = new ReaderFactory(edges, masters, metadata, config.readMode(), timeoutNanos);
-    this.lookups =
-        new Lookups(
-            masters, edges.network(), readers.lengths(), readers.metadata(config.readMode()));
+    this.lookups = new Lookups(masters, readers.lengths(), readers.metadata(config.readMode()));
     String holder = "s3 " + ProcessHandle.current().pid() + "@" + LocalHost.name();
     this.leases = metadata != null ? metadata : MetadataCache.selective(edges, router, holder);
     MetadataCache usable = config.readMode() == ReadMode.STRICT ? null : leases;
@@ -595,12 +593,6 @@ public final class LeaseFs implements AutoCloseable {
     return reader(readers.byId(file, path));
   }
 
-  /** Opens a file by a layout that may be old, so the caller must verify what it reads. */
-  @Internal
-  public FileReader open(FileLayout layout) {
-    return reader(readers.byLayout(layout));
-  }
-
   // names ------------------------------------------------------------------------------------
 
   /**
@@ -771,15 +763,6 @@ public final class LeaseFs implements AutoCloseable {
    * file has taken the path or, from feature level 5, if the mode or the ACL has changed since.
    */
   public FileStatus changeAcl(FileStatus entry, Acl acl) {
-    return apply(aclChanges(entry, acl, hasConditionalAcls())).orElseThrow();
-  }
-
-  boolean hasConditionalAcls() {
-    return greeting().featureLevel().has(Feature.CONDITIONAL_ACLS)
-        || Waits.join(router.currentGreeting()).featureLevel().has(Feature.CONDITIONAL_ACLS);
-  }
-
-  static List<PathChange.At> aclChanges(FileStatus entry, Acl acl, boolean conditional) {
     List<AclEntry> access = entry.acl().accessOr(entry.mode());
     var same = new PathChange.Require(entry.id(), Optional.empty(), Optional.empty());
     var change =
@@ -787,9 +770,12 @@ public final class LeaseFs implements AutoCloseable {
             Optional.of(acl.access()).filter(entries -> !entries.equals(access)),
             Optional.of(acl.defaults()).filter(entries -> !entries.equals(entry.acl().defaults())));
     var unchanged = new PathChange.RequirePermissions(entry.mode(), entry.acl());
+    boolean conditional =
+        greeting().featureLevel().has(Feature.CONDITIONAL_ACLS)
+            || Waits.join(router.currentGreeting()).featureLevel().has(Feature.CONDITIONAL_ACLS);
     Stream<PathChange> group =
         conditional ? Stream.of(same, unchanged, change) : Stream.of(same, change);
-    return group.map(member -> member.at(entry.path())).toList();
+    return apply(group.map(member -> member.at(entry.path())).toList()).orElseThrow();
   }
 
   /**

@@ -1,9 +1,6 @@
 package io.leasefs.cluster;
 
 import io.leasefs.chunkserver.ChunkServerMain;
-import io.leasefs.cli.Cli;
-import io.leasefs.cli.CommandCatalogue;
-import io.leasefs.cli.ProcessArguments;
 import io.leasefs.cli.command.Streams;
 import io.leasefs.cli.context.ContextFile;
 import io.leasefs.client.LeaseFs;
@@ -29,7 +26,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 
 /**
  * The training run for the AOT caches. {@code bin/leasefs} runs it with {@code -XX:AOTCacheOutput},
@@ -126,21 +122,18 @@ public final class StartupRehearsalMain {
     /** Runs the metadata and status commands. */
     void look() {
       run("version");
-      // The commands of other modules are not on this class path.
-      run(streams -> new Cli(CommandCatalogue.ofClient(), streams), new byte[0], "--help");
+      run("--help");
       run("ls", "--help");
       run("ls", "/");
       run("ls", "-l", "/");
       run("--json", "ls", "/");
-      for (String command : List.of("stat", "tree", "du", "find")) {
+      for (String command : List.of("stat", "tree", "du", "df")) {
         run(command, "/");
       }
       run("--json", "stat", "/rehearsal/records");
       run("mkdir", "-p", "/rehearsal/folder");
       run("mv", "/rehearsal/folder", "/rehearsal/other");
-      run("chmod", "-R", "g+w", "/rehearsal");
-      run("rm", "-r", "-f", "/rehearsal/other");
-      run("df");
+      run("rm", "-r", "/rehearsal/other");
       run("test", "-e", "/rehearsal");
       run("head", "/rehearsal/records");
       run("status");
@@ -205,18 +198,14 @@ public final class StartupRehearsalMain {
     }
 
     void run(byte[] input, String... words) {
-      run(LeaseFsMain::cli, input, words);
-    }
-
-    void run(Function<Streams, Cli> cli, byte[] input, String... words) {
       InputStream in = new ByteArrayInputStream(input);
       PrintStream err =
           new PrintStream(OutputStream.nullOutputStream(), true, StandardCharsets.UTF_8);
       OutputStream out = OutputStream.nullOutputStream();
       Map<String, String> environment = Map.of("LEASEFS_CONFIG", context.toString());
       int exitCode =
-          cli.apply(new Streams(in, out, err, false, false, false, environment, Path.of("")))
-              .run(ProcessArguments.markUndecoded(words));
+          LeaseFsMain.cli(new Streams(in, out, err, false, false, false, environment, Path.of("")))
+              .run(words);
       System.err.println(exitCode + " " + Arrays.toString(words));
     }
   }

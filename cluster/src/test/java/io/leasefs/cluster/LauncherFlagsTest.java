@@ -72,17 +72,6 @@ class LauncherFlagsTest {
   }
 
   @Test
-  void commandsOnFilesGetTheBeginningOfTheClassPath() throws Exception {
-    Path lib = home.toRealPath().resolve("lib");
-    Path signed = Files.createFile(lib.resolve("bcprov-jdk18on-1.87.jar"));
-    String client = lib.resolve("leasefs.jar").toString();
-    assertThat(launch(Map.of(), "ls")).containsSequence("-cp", client);
-    assertThat(launch(Map.of(), "cat")).containsSequence("-cp", client);
-    assertThat(launch(Map.of(), "certs")).containsSequence("-cp", client + ":" + signed);
-    assertThat(launch(Map.of(), "--help")).containsSequence("-cp", client + ":" + signed);
-  }
-
-  @Test
   void refusesTwoVersionsOfALibrary() throws Exception {
     Files.createFile(home.resolve("lib/netty-epoll-4.2.1.Final.jar"));
     Files.createFile(home.resolve("lib/netty-epoll-4.2.1.Final-linux-x86_64.jar"));

@@ -4,19 +4,16 @@ import io.leasefs.client.ChunkLocation;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.MasterApi.Usage;
-import io.leasefs.common.model.ChunkLayout;
-import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Quota;
 import java.io.IOException;
 import java.util.Iterator;
-import java.util.List;
-import java.util.Optional;
 import java.util.function.Function;
 import org.apache.hadoop.fs.BlockLocation;
 import org.apache.hadoop.fs.CompositeCrcFileChecksum;
 import org.apache.hadoop.fs.ContentSummary;
 import org.apache.hadoop.fs.FileChecksum;
+import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FsServerDefaults;
 import org.apache.hadoop.fs.FsStatus;
 import org.apache.hadoop.fs.RemoteIterator;
@@ -44,23 +41,6 @@ final class Conversions {
         perReplica(chunk, Conversions::topologyPath),
         chunk.offset(),
         chunk.length());
-  }
-
-  /** Empty unless the layout has the length of every chunk. */
-  static Optional<BlockLocation[]> blockLocations(FileLayout file) {
-    List<ChunkLayout> chunks = file.chunks();
-    if (!file.complete()
-        || chunks.stream().anyMatch(it -> it.withoutPlaceholder().seal().isEmpty())) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        chunks.stream()
-            .map(it ->
-                new ChunkLocation(
-                    it.fileOffset(), it.seal().orElseThrow().lengthBytes(), it.locations()))
-            .filter(chunk -> chunk.length() > 0)
-            .map(Conversions::blockLocation)
-            .toArray(BlockLocation[]::new));
   }
 
   private static String[] perReplica(ChunkLocation chunk, Function<Location, String> field) {
@@ -115,7 +95,8 @@ final class Conversions {
   }
 
   /** Adapts a listing, whose later pages may fail to load. */
-  static <T, R> RemoteIterator<R> listing(Iterator<T> entries, Function<T, R> convert) {
+  static <T> RemoteIterator<FileStatus> listing(
+      Iterator<T> entries, Function<T, FileStatus> convert) {
     return new RemoteIterator<>() {
       @Override
       public boolean hasNext() throws IOException {
@@ -123,7 +104,7 @@ final class Conversions {
       }
 
       @Override
-      public R next() throws IOException {
+      public FileStatus next() throws IOException {
         return Failures.call(() -> convert.apply(entries.next()));
       }
     };

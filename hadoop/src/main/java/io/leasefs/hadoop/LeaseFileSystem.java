@@ -6,18 +6,14 @@ import com.google.common.primitives.Longs;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
-import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.copy.Moves;
-import io.leasefs.client.lookup.TreeWalk;
 import io.leasefs.common.api.MasterApi.Attributes;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
-import io.leasefs.common.model.FileLayout;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.Xattrs;
 import java.io.FileNotFoundException;
@@ -35,10 +31,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.apache.hadoop.HadoopIllegalArgumentException;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.BlockLocation;
@@ -485,60 +479,17 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
   @Override
   protected RemoteIterator<LocatedFileStatus> listLocatedStatus(Path path, PathFilter filter)
       throws IOException {
-    return located(path, 1, entry -> filter.accept(entry.getPath()));
-  }
-
-  @Override
-  public RemoteIterator<LocatedFileStatus> listFiles(Path path, boolean recursive)
-      throws IOException {
-    return located(path, recursive ? Integer.MAX_VALUE : 1, FileStatus::isFile);
-  }
-
-  /** Leaves out a subdirectory that is deleted meanwhile. A file lists as itself. */
-  private RemoteIterator<LocatedFileStatus> located(
-      Path path, int levels, Predicate<FileStatus> wanted) throws IOException {
-    record Listed(FileStatus status, Optional<FileLayout> layout) {}
-    Map<FilePath, FileLayout> layouts = new ConcurrentHashMap<>();
-    var top = onEntry(absolute(path), name -> client().stat(name));
-    TreeWalk walk =
-        new TreeWalk(
-            List.of(top).iterator(),
-            levels,
-            directory ->
-                InternalAccess.lookups(read())
-                    .startLocatedListing(
-                        directory.path(),
-                        layouts,
-                        failure -> {
-                          if (directory.equals(top) || !Failures.isMissing(failure)) {
-                            throw failure;
-                          }
-                        }));
-    // Skips the top directory, and fails now if it cannot be listed.
-    onEntry(absolute(path), name -> top.folder() && walk.next().folder() && walk.hasNext());
-    RemoteIterator<Listed> all =
-        Conversions.listing(
-            walk,
-            entry ->
-                new Listed(
-                    convert(entry),
-                    Optional.ofNullable(layouts.remove(entry.path()))
-                        .filter(layout -> layout.status().equals(entry))));
     return RemoteIterators.mappingRemoteIterator(
-        RemoteIterators.filteringRemoteIterator(all, entry -> wanted.test(entry.status)),
-        entry ->
-            new LocatedFileStatus(
-                entry.status,
-                entry.status.isFile() ? listedLocations(entry.status, entry.layout) : null));
+        RemoteIterators.filteringRemoteIterator(
+            listStatusIterator(path), entry -> filter.accept(entry.getPath())),
+        entry -> new LocatedFileStatus(entry, entry.isFile() ? listedLocations(entry) : null));
   }
 
   /** A file that is unreadable, or was deleted since it was listed, must not fail the listing. */
-  private BlockLocation[] listedLocations(FileStatus file, Optional<FileLayout> listed)
-      throws IOException {
-    Optional<BlockLocation[]> known = listed.flatMap(Conversions::blockLocations);
+  private BlockLocation[] listedLocations(FileStatus file) throws IOException {
     try {
-      return known.isPresent() || file.getLen() == 0
-          ? known.orElse(new BlockLocation[0])
+      return file.getLen() == 0
+          ? new BlockLocation[0]
           : getFileBlockLocations(file.getPath(), 0, file.getLen());
     } catch (FileNotFoundException | AccessControlException unavailable) {
       return new BlockLocation[0];

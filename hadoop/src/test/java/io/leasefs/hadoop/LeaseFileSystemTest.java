@@ -25,7 +25,6 @@ import org.apache.hadoop.fs.FileRange;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.InvalidPathHandleException;
-import org.apache.hadoop.fs.LocatedFileStatus;
 import org.apache.hadoop.fs.Options.HandleOpt;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.fs.PathHandle;
@@ -33,7 +32,6 @@ import org.apache.hadoop.fs.RawPathHandle;
 import org.apache.hadoop.fs.StorageStatistics;
 import org.apache.hadoop.fs.permission.FsPermission;
 import org.apache.hadoop.ipc.RemoteException;
-import org.apache.hadoop.util.functional.RemoteIterators;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -210,24 +208,6 @@ class LeaseFileSystemTest {
         .allMatch(path -> path.matches("/r[12]/127.0.0.1:\\d+"));
     assertThat(files.listLocatedStatus(directory).next().getBlockLocations()).hasSize(3);
     assertThat(files.getFileBlockLocations(file, DATA.length, 1)).isEmpty();
-  }
-
-  @Test
-  void listingsBringTheLocationsOfTheirFiles() throws IOException {
-    write(file, 0, DATA.length);
-    for (int i = 0; i < 6; i++) {
-      write(new Path(directory, "sub/" + i), 0, i);
-    }
-    long before = files.getStorageStatistics().getLong("readOps");
-    List<LocatedFileStatus> listed = RemoteIterators.toList(files.listFiles(directory, true));
-    assertThat(files.getStorageStatistics().getLong("readOps") - before).isEqualTo(2);
-    assertThat(listed).hasSize(7);
-    for (LocatedFileStatus entry : listed) {
-      assertThat(Arrays.toString(entry.getBlockLocations()))
-          .isEqualTo(Arrays.toString(files.getFileBlockLocations(entry, 0, entry.getLen())));
-    }
-    assertThat(RemoteIterators.toList(files.listFiles(directory, false))).hasSize(1);
-    assertThat(files.listLocatedStatus(file).next().getBlockLocations()).hasSize(3);
   }
 
   @Test

@@ -43,41 +43,6 @@ class ReplacedContentTest {
     assertThat(read(file.id())).isEqualTo("three");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void savingOverAnotherClientsFileNeedsNoWriterAndKeepsEachContent(boolean writeBack) {
-    FileStatus file = create(other, "one");
-    ScriptedMount holder = delegatedAfterOthers(writeBack);
-    save(holder, file, "two");
-    save(holder, file, "three");
-    await(holder.sync(directory));
-
-    assertThat(holder.calls).doesNotContain("greet", "openForWrite", "layout", "cacheLookup");
-    // Each save has two changes, and the end of its mark may find no batch to join.
-    assertThat(holder.calls).filteredOn("writeFiles"::equals).hasSizeBetween(1, 6);
-    assertThat(trash()).containsExactly("two", "one");
-    assertThat(read(file.id())).isEqualTo("three");
-  }
-
-  @Test
-  void emptyingIsCommittedBeforeItReturnsAndOnlyTheFirstContentIsARewrite() {
-    FileStatus file = create(other, "one");
-    ScriptedMount holder = delegatedAfterOthers(false);
-    Descriptor open = await(holder.open(file));
-    await(open.resize(0, Resize.EXACTLY));
-    assertThat(script.world.read(view -> view.stat(file.path())).lengthBytes()).isZero();
-    write(open, 0, "two");
-    await(open.close());
-    assertThat(script.world.read(view -> view.stat(file.path())).lengthBytes()).isEqualTo(3);
-    assertThat(holder.calls).doesNotContain("openForWrite");
-
-    write(open, 3, " more");
-    await(open.release());
-
-    assertThat(holder.calls).contains("openForWrite");
-    assertThat(read(file.id())).isEqualTo("two more");
-  }
-
   @Test
   void aJournalThatWasNeitherClosedNorSyncedIsNotSent() {
     ScriptedMount holder = delegated(true);
@@ -137,15 +102,6 @@ class ReplacedContentTest {
       script.pass(SECOND / 10);
     }
     assertThat(holder.delegated()).containsExactly(D);
-    return holder;
-  }
-
-  /** Waits until the other mount's delegation, if it has one, has ended for being idle. */
-  private ScriptedMount delegatedAfterOthers(boolean writeBack) {
-    script.pass(15 * SECOND);
-    ScriptedMount holder = delegated(writeBack);
-    script.pass(SECOND);
-    holder.calls.clear();
     return holder;
   }
 

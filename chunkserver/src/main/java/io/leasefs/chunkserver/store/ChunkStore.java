@@ -16,6 +16,7 @@ import io.leasefs.chunkserver.store.directory.DiskRecord;
 import io.leasefs.chunkserver.store.directory.Incarnation;
 import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.chunkserver.store.journal.JournalHeader;
+import io.leasefs.chunkserver.store.journal.SparseWrites;
 import io.leasefs.chunkserver.store.journal.UnreadableJournalException;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.DiskReport;
@@ -130,7 +131,6 @@ public final class ChunkStore {
   private final CorruptReplicas corrupt;
   private final SharedDamageSearch sharedDamage;
   private final Executor threads;
-  private final WholeWrites wholeWrites = new WholeWrites();
   private volatile long quarantinedFiles;
 
   /** Changed under this lock. Only {@link #syncFailed} reads it without. */
@@ -573,7 +573,7 @@ public final class ChunkStore {
   private void writeDataFile(WholeChunk chunk) {
     ChunkHandle handle = chunk.spec().handle();
     try (DiskFile data = files.beginCopy(handle)) {
-      wholeWrites.write(data, chunk.content());
+      SparseWrites.write(data, chunk.content(), 0);
       data.force();
       files.forceDirectory(handle);
     } catch (IOException e) {

@@ -158,17 +158,6 @@ class WriteBackTest {
   }
 
   @Test
-  void largeChunksThatArriveWholeBypassTheCache() throws IOException {
-    List<Integer> lengths = List.of(300_000, MIB, 700_001);
-    for (int i = 0; i < lengths.size(); i++) {
-      var stored = store.storeWhole(List.of(Samples.chunk(i + 1, lengths.get(i))), false);
-      fixture.runAll();
-      assertThat(stored).isCompleted();
-      assertThat(calls).filteredOn("writeUncached"::equals).hasSize(i);
-    }
-  }
-
-  @Test
   void framesThatArriveWhileAStreamWaitsJoinItsWrite() throws IOException {
     StoredChunk chunk = create(1);
     fixture.submit(chunk, new Append(1, model.add(MutationKind.APPEND, 0, content(MIB)), false));

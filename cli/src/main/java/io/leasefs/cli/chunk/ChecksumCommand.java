@@ -4,7 +4,6 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.FileArguments;
 import io.leasefs.cli.command.ReadOnlyCommand;
-import io.leasefs.cli.command.SmallFileReads;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.common.api.ChunkApi.ReplicaStatus;
@@ -46,13 +45,11 @@ final class ChecksumCommand extends BaseCommand implements ReadOnlyCommand {
   @Override
   protected int run() throws Exception {
     Listing listing = out().listing("", ">", "").withoutHeader();
-    SmallFileReads smallFiles = new SmallFileReads(this);
     int exit =
         each(
             arguments.expand(this),
             path -> {
-              FileLayout layout =
-                  replicas ? settled(path) : smallFiles.layout(path).orElseGet(() -> settled(path));
+              FileLayout layout = settled(path);
               int crc = 0;
               long length = 0;
               List<Replica> inspected = new ArrayList<>();

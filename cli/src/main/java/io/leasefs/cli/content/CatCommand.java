@@ -5,12 +5,10 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.FileArguments;
 import io.leasefs.cli.command.ReadOnlyCommand;
-import io.leasefs.cli.command.SmallFileReads;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.transfer.Contents;
 import io.leasefs.client.FileReader;
 import io.leasefs.common.api.ChunkApi.ReadMode;
-import java.io.InputStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -54,18 +52,11 @@ final class CatCommand extends BaseCommand implements ReadOnlyCommand {
     }
     long from = Quantities.parseSize(offset);
     long most = length.isEmpty() ? Long.MAX_VALUE : Quantities.parseSize(length);
-    boolean whole = from == 0 && length.isEmpty() && mode == ReadMode.DEFAULT;
-    SmallFileReads smallFiles = new SmallFileReads(this);
     return each(
         arguments.expand(this),
         path -> {
-          InputStream small = whole ? smallFiles.read(path).orElse(null) : null;
-          if (small != null) {
-            small.transferTo(out().stream());
-          } else {
-            try (FileReader reader = client().open(path.text(), mode)) {
-              Contents.copy(reader, from, most, out().stream());
-            }
+          try (FileReader reader = client().open(path.text(), mode)) {
+            Contents.copy(reader, from, most, out().stream());
           }
           out().flush();
         });

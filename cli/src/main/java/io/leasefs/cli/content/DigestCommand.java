@@ -3,7 +3,6 @@ package io.leasefs.cli.content;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.FileArguments;
 import io.leasefs.cli.command.ReadOnlyCommand;
-import io.leasefs.cli.command.SmallFileReads;
 import io.leasefs.cli.transfer.Contents;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -24,13 +23,11 @@ abstract class DigestCommand extends BaseCommand implements ReadOnlyCommand {
 
   @Override
   protected int run() throws Exception {
-    SmallFileReads smallFiles = new SmallFileReads(this);
     return each(
         arguments.expand(this),
         path -> {
           MessageDigest digest = MessageDigest.getInstance(algorithm);
-          try (InputStream in =
-              smallFiles.read(path).orElseGet(() -> client().open(path.text()).stream())) {
+          try (InputStream in = client().open(path.text()).stream()) {
             Contents.copy(
                 in, new DigestOutputStream(OutputStream.nullOutputStream(), digest), _ -> {});
           }

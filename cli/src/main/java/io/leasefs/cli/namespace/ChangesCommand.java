@@ -145,7 +145,7 @@ final class ChangesCommand extends BaseCommand {
         feed.poll(FOLLOW_WAIT).forEach(this::print);
         warned = false;
       } catch (LeaseFsException failure) {
-        if (!Following.outlasts(failure) || IoExceptions.wasInterrupted(failure)) {
+        if (!failure.code().isTransient() || IoExceptions.wasInterrupted(failure)) {
           throw failure;
         }
         if (!warned) {

@@ -1,12 +1,9 @@
 package io.leasefs.cli.namespace;
 
-import io.leasefs.cli.namespace.StepQueue.Step;
-import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Stack;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IParameterPreprocessor;
@@ -58,11 +55,8 @@ final class ChmodCommand extends PermissionsCommand {
   }
 
   @Override
-  Step change(FileStatus entry) {
-    var set =
-        new PathChange.SetAttributes(
-            Optional.empty(), Optional.of(newMode(entry)), Optional.empty());
-    return step(entry, set, out()::changed);
+  FileStatus change(FileStatus entry) {
+    return client().setMode(entry.path().text(), newMode(entry));
   }
 
   /** Keeps a mode such as {@code -x} from being read as an option. */

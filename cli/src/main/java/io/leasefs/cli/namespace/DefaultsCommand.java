@@ -5,12 +5,10 @@ import static io.leasefs.common.error.LeaseFsException.invalid;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ReadOnlyCommand;
-import io.leasefs.cli.namespace.StepQueue.Step;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.MasterApi;
-import io.leasefs.common.api.PathChange;
 import io.leasefs.common.config.DataSize;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -21,7 +19,6 @@ import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -96,18 +93,22 @@ final class DefaultsCommand extends CommandGroup {
     private List<String> paths = new ArrayList<>();
 
     final int changeAll(UnaryOperator<FileDefaults> update) throws Exception {
-      return each(paths, path -> changeTop(directory(this, path), update));
+      return each(paths, path -> changeTree(directory(this, path), update));
     }
 
-    private void changeTop(FileStatus top, UnaryOperator<FileDefaults> update) {
-      change(top, update).alone().run();
-      changeTree(
-          top,
-          recursive ? Integer.MAX_VALUE : 0,
-          entry ->
-              entry.folder() && !entry.equals(top)
-                  ? Optional.of(change(entry, update))
-                  : Optional.empty());
+    private void changeTree(FileStatus top, UnaryOperator<FileDefaults> update) {
+      change(top, update);
+      if (recursive) {
+        TreeWalk.walk(
+            top,
+            Integer.MAX_VALUE,
+            this::listOrSkip,
+            (entry, _, _) -> {
+              if (entry.folder() && !entry.equals(top)) {
+                doOrSkip(() -> change(entry, update));
+              }
+            });
+      }
       boolean hasSubdirectories = top.details().links() > 2;
       if (hasSubdirectories && !recursive) {
         note(
@@ -117,9 +118,10 @@ final class DefaultsCommand extends CommandGroup {
       }
     }
 
-    private Step change(FileStatus directory, UnaryOperator<FileDefaults> update) {
-      var set = new PathChange.SetFileDefaults(update.apply(directory.fileDefaults()));
-      return step(directory, set, changed -> out().answer(json(changed, client().greeting()), ""));
+    private void change(FileStatus directory, UnaryOperator<FileDefaults> update) {
+      FileDefaults wanted = update.apply(directory.fileDefaults());
+      FileStatus changed = client().setFileDefaults(directory.path().text(), wanted);
+      out().answer(json(changed, client().greeting()), "");
     }
   }
 

@@ -189,21 +189,22 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
   }
 
   private void show(Listing listing, FileStatus top) {
-    boolean entriesOnly = maxDepth == null && !all;
     if (summary || !top.folder()) {
-      add(listing, top.path(), client().usage(top.path().text()));
-      return;
+      add(listing, top.path());
+    } else if (maxDepth == null && !all) {
+      listOrSkip(top.path().text())
+          .forEachRemaining(entry -> doOrSkip(() -> add(listing, entry.path())));
+    } else {
+      TreeWalk.walkBottomUp(
+          top,
+          maxDepth == null ? Integer.MAX_VALUE : maxDepth,
+          this::listOrSkip,
+          (entry, _) -> {
+            if (all || entry.folder()) {
+              doOrSkip(() -> add(listing, entry.path()));
+            }
+          });
     }
-    walkBottomUp(
-        top,
-        maxDepth != null ? maxDepth : all ? Integer.MAX_VALUE : 1,
-        (entry, depth) -> {
-          if (entriesOnly ? depth == 1 : all || entry.folder()) {
-            steps.lookUp(
-                () -> client().usage(entry.path().text()),
-                usage -> add(listing, entry.path(), usage));
-          }
-        });
   }
 
   /** A path inside another one counts once. */
@@ -231,7 +232,8 @@ final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
         "total");
   }
 
-  private void add(Listing listing, FilePath path, MasterApi.Usage usage) {
+  private void add(Listing listing, FilePath path) {
+    MasterApi.Usage usage = client().usage(path.text());
     if (usage.lengthIncomplete()) {
       warnOfIncompleteLength(path);
     }

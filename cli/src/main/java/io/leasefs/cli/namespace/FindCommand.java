@@ -8,16 +8,14 @@ import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.namespace.FindTerms.Term;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Listing;
-import io.leasefs.common.api.PathChange;
-import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
@@ -44,9 +42,6 @@ import picocli.CommandLine.Parameters;
         """)
 final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
   private static final Set<String> PRINTS = Set.of("-print", "-print0");
-  private static final PathChange DELETE =
-      new PathChange.Delete(
-          /* recursive= */ false, /* skipTrash= */ false, /* expendable= */ false);
 
   @Mixin FindTerms expression = new FindTerms();
 
@@ -70,11 +65,6 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
   /** The directory that -prune has just matched. */
   private String pruned = "";
 
-  /** What is printed once the present entry has been deleted; null before its -delete. */
-  private @Nullable List<Runnable> afterDeletion;
-
-  private boolean printsAfterDeletion;
-
   /** The last file whose size decided nothing. No action runs on it, even after a negation. */
   private @Nullable FilePath undecided;
 
@@ -93,7 +83,6 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
     Predicate<FileStatus> evaluation = compile(listing);
     ObjIntConsumer<FileStatus> visitor =
         (entry, depth) -> {
-          afterDeletion = null;
           if (depth >= minDepth) {
             doOrSkip(() -> {
               boolean _ = evaluation.test(entry);
@@ -107,17 +96,14 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
 
   private void search(FileStatus top, ObjIntConsumer<FileStatus> visitor) {
     if (has("-delete")) {
-      walkBottomUp(top, maxDepth, visitor);
+      TreeWalk.walkBottomUp(top, maxDepth, this::listOrSkip, visitor);
     } else {
-      walkTree(
+      TreeWalk.walk(
           top,
           maxDepth,
-          (entry, walk) -> {
-            visitor.accept(entry, walk.depth());
-            if (entry.path().text().equals(pruned)) {
-              walk.prune();
-            }
-          });
+          directory ->
+              directory.equals(pruned) ? Collections.emptyIterator() : listOrSkip(directory),
+          (entry, depth, _) -> visitor.accept(entry, depth));
     }
   }
 
@@ -131,10 +117,7 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
     }
     FindConditions conditions =
         new FindConditions(
-            () -> {
-              steps.flush(); // A lookup must see the deletions before it.
-              return client();
-            },
+            this::client,
             System.currentTimeMillis(),
             file -> {
               undecided = file.path();
@@ -149,7 +132,7 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
                   case "-print" -> print;
                   case "-print0" -> action(entry -> print(listing, entry, /* endWithNul= */ true));
                   case "-prune" -> action(entry -> pruned = entry.path().text());
-                  case "-delete" -> action(this::delete);
+                  case "-delete" -> action(entry -> client().delete(entry.path().text()));
                   default -> conditions.of(term);
                 });
     return has("-print") || has("-print0") || has("-delete") ? whole : whole.and(print);
@@ -187,31 +170,7 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
     };
   }
 
-  private void delete(FileStatus entry) {
-    List<Runnable> prints = new ArrayList<>();
-    afterDeletion = prints;
-    // The entry may have been replaced or written since it was listed.
-    Optional<Long> content =
-        Optional.of(entry.details().contentVersion())
-            .filter(version ->
-                !entry.folder() && entry.openWriters() == 0 && version != FileDetails.UNSETTLED);
-    var same = new PathChange.Require(entry.id(), content, Optional.empty());
-    steps.add(step(entry, List.of(same, DELETE), _ -> prints.forEach(Runnable::run)));
-  }
-
   private void print(Listing listing, FileStatus entry, boolean endWithNul) {
-    if (afterDeletion != null) {
-      printsAfterDeletion = true;
-      afterDeletion.add(() -> printNow(listing, entry, endWithNul));
-      return;
-    }
-    if (printsAfterDeletion) {
-      steps.flush();
-    }
-    printNow(listing, entry, endWithNul);
-  }
-
-  private void printNow(Listing listing, FileStatus entry, boolean endWithNul) {
     if (endWithNul && !out().isJson()) {
       out().bytes((entry.path() + "\0").getBytes(UTF_8));
     } else {

@@ -74,10 +74,11 @@ final class GetfaclCommand extends WalkingCommand implements ReadOnlyCommand {
     if (top.isSymlink()) {
       throw LeaseFsException.invalid(top.path() + ": is a symbolic link", "name its target");
     }
-    walkTree(
+    TreeWalk.walk(
         top,
         recursive ? Integer.MAX_VALUE : 0,
-        (entry, _) -> {
+        this::listOrSkip,
+        (entry, _, _) -> {
           if (!entry.isSymlink() && !(skipBase && entry.acl().isEmpty())) {
             show(entry, listing);
           }

@@ -1,6 +1,5 @@
 package io.leasefs.cli.namespace;
 
-import com.google.common.collect.Streams;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.FileRows;
@@ -89,16 +88,15 @@ final class LsCommand extends WalkingCommand implements ReadOnlyCommand {
       named.sort(Comparator.comparing(this::listsContents).thenComparing(order()));
     }
     for (FileStatus top : named) {
-      walkTree(
-          top,
-          itself ? 0 : recursive ? Integer.MAX_VALUE : 1,
-          this::list,
-          (entry, walk) -> {
-            if (walk.depth() > 0 || !listsContents(top)) {
-              add(listing, entry);
-            }
-          },
-          (_, _) -> {});
+      if (listsContents(top)) {
+        TreeWalk.walk(
+            list(top.path().text()),
+            recursive ? Integer.MAX_VALUE : 0,
+            this::list,
+            (entry, _, _) -> add(listing, entry));
+      } else {
+        add(listing, top);
+      }
     }
     listing.finish();
     return exit;
@@ -112,9 +110,15 @@ final class LsCommand extends WalkingCommand implements ReadOnlyCommand {
     return byTime || bySize || reverse;
   }
 
-  private Iterator<FileStatus> list(FileStatus directory) {
+  private Iterator<FileStatus> list(String directory) {
     Iterator<FileStatus> entries = listOrSkip(directory);
-    return isSorted() ? Streams.stream(entries).sorted(order()).iterator() : entries;
+    if (!isSorted()) {
+      return entries;
+    }
+    List<FileStatus> sorted = new ArrayList<>();
+    entries.forEachRemaining(sorted::add);
+    sorted.sort(order());
+    return sorted.iterator();
   }
 
   private Comparator<FileStatus> order() {

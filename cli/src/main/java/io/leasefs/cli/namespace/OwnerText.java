@@ -1,6 +1,8 @@
 package io.leasefs.cli.namespace;
 
+import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -18,5 +20,9 @@ record OwnerText(@Nullable String owner, @Nullable String group) {
 
   PathChange change() {
     return new PathChange.SetOwner(Optional.ofNullable(owner), Optional.ofNullable(group));
+  }
+
+  FileStatus applyTo(LeaseFs client, FileStatus entry) {
+    return client.setOwner(entry.path().text(), owner, group);
   }
 }

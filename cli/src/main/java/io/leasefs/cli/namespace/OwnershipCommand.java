@@ -3,7 +3,6 @@ package io.leasefs.cli.namespace;
 import io.leasefs.cli.command.GlobOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -28,9 +27,10 @@ abstract class OwnershipCommand extends WalkingCommand {
     return each(
         glob.expand(this, paths),
         path ->
-            changeTree(
+            TreeWalk.walk(
                 client().stat(path.text()),
                 recursive ? Integer.MAX_VALUE : 0,
-                entry -> Optional.of(step(entry, newOwner.change(), out()::changed))));
+                this::listOrSkip,
+                (entry, _, _) -> doOrSkip(() -> out().changed(newOwner.applyTo(client(), entry)))));
   }
 }

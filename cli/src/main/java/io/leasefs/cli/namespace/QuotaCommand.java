@@ -104,21 +104,21 @@ final class QuotaCommand extends CommandGroup {
     @Override
     int walk() {
       Listing listing = listing(this);
-      walkTree(
+      TreeWalk.walk(
           client().stat(path),
           Integer.MAX_VALUE,
-          (entry, _) -> {
+          this::listOrSkip,
+          (entry, _, _) -> {
             if (entry.folder()) {
-              steps.lookUp(
-                  () -> client().quota(entry.path().text()),
-                  usage -> addIfLimited(listing, entry.path(), usage));
+              doOrSkip(() -> addIfLimited(listing, entry.path()));
             }
           });
       listing.finish();
       return ExitCode.DONE;
     }
 
-    private void addIfLimited(Listing listing, FilePath directory, QuotaUsage usage) {
+    private void addIfLimited(Listing listing, FilePath directory) {
+      QuotaUsage usage = client().quota(directory.text());
       if (!usage.quota().equals(Quota.NONE)) {
         add(listing, directory, usage, sizes);
       }

@@ -2,10 +2,6 @@ package io.leasefs.cli.namespace;
 
 import static io.leasefs.common.error.LeaseFsException.invalid;
 
-import com.google.common.base.Suppliers;
-import io.leasefs.cli.namespace.StepQueue.Step;
-import io.leasefs.client.InternalAccess;
-import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Acl;
 import io.leasefs.common.model.AclEntry;
@@ -15,9 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Stack;
-import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -89,9 +83,6 @@ final class SetfaclCommand extends PermissionsCommand {
   @Parameters(paramLabel = "PATH", arity = "1..*", description = "Files and directories.")
   private List<String> paths = new ArrayList<>();
 
-  private final Supplier<BiFunction<FileStatus, Acl, List<PathChange.At>>> aclChanges =
-      Suppliers.memoize(() -> InternalAccess.aclChanges(client()));
-
   private record Edits(AclSpec replacing, AclSpec removed, AclSpec added) {}
 
   @Override
@@ -114,11 +105,8 @@ final class SetfaclCommand extends PermissionsCommand {
   }
 
   @Override
-  Step change(FileStatus entry) {
-    return new Step(
-        aclChanges.get().apply(entry, newAcl(entry)),
-        out()::changed,
-        () -> out().changed(client().editAcl(entry, this::newAcl)));
+  FileStatus change(FileStatus entry) {
+    return client().editAcl(entry, this::newAcl);
   }
 
   private Acl newAcl(FileStatus entry) {

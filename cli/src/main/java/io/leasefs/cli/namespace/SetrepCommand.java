@@ -4,7 +4,7 @@ import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
@@ -50,8 +50,6 @@ final class SetrepCommand extends WalkingCommand {
 
   @Override
   int walk() throws Exception {
-    var set =
-        new PathChange.SetAttributes(Optional.of(replicas), Optional.empty(), Optional.empty());
     List<FileStatus> changed = new ArrayList<>();
     int exit =
         each(
@@ -67,7 +65,7 @@ final class SetrepCommand extends WalkingCommand {
               if (asksAtTerminal()) {
                 confirmLowering(top);
               }
-              eachFile(top, file -> steps.add(step(file, set, out()::changed)));
+              eachFile(top, file -> doOrSkip(() -> set(file)));
               changed.add(top);
             });
     if (!changed.isEmpty() && replicas > 1) {
@@ -96,14 +94,26 @@ final class SetrepCommand extends WalkingCommand {
   }
 
   private void eachFile(FileStatus top, Consumer<FileStatus> action) {
-    walkTree(
+    TreeWalk.walk(
         top,
         Integer.MAX_VALUE,
-        (entry, _) -> {
+        this::listOrSkip,
+        (entry, _, _) -> {
           if (FileRows.isRegular(entry)) {
             action.accept(entry);
           }
         });
+  }
+
+  private void set(FileStatus status) {
+    FileStatus now =
+        client()
+            .setAttributes(
+                status.path().text(),
+                new MasterApi.Attributes(
+                    Optional.of(replicas), Optional.empty(), Optional.empty()));
+
+    out().changed(now);
   }
 
   private void awaitCopies(FileStatus file) {

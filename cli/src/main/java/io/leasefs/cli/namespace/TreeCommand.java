@@ -48,11 +48,11 @@ final class TreeCommand extends WalkingCommand implements ReadOnlyCommand {
   int walk() {
     FileStatus top = client().stat(path);
     if (out().isJson()) {
-      walkTree(top, depth, (entry, walk) -> printJson(entry, walk.depth()));
+      TreeWalk.walk(top, depth, this::listOrSkip, this::printJson);
       out().line("]}".repeat(openDirectories));
       return ExitCode.DONE;
     }
-    walkTree(top, depth, (entry, walk) -> print(entry, walk.depth(), walk.isLast()));
+    TreeWalk.walk(top, depth, this::listOrSkip, this::print);
     out().flush();
     note(
         Quantities.count(directories, "directory", "directories")
@@ -86,7 +86,7 @@ final class TreeCommand extends WalkingCommand implements ReadOnlyCommand {
   }
 
   /** Streams the nested objects, because a tree may be too large or too deep to build first. */
-  private void printJson(FileStatus entry, int level) {
+  private void printJson(FileStatus entry, int level, boolean unusedLast) {
     String before =
         firstChild && level == openDirectories ? "" : "]}".repeat(openDirectories - level) + ",";
     String object = JsonText.line(FileRows.json(entry));

@@ -1,14 +1,10 @@
 package io.leasefs.cli.transfer;
 
-import static java.util.Objects.requireNonNull;
-
 import com.google.common.base.Suppliers;
 import com.google.common.collect.Iterators;
 import com.google.common.collect.Sets;
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ErrorReport;
-import io.leasefs.cli.command.SmallFileReads;
 import io.leasefs.cli.command.Umask;
 import io.leasefs.cli.transfer.EntryAttributes.Owner;
 import io.leasefs.client.AtomicPut;
@@ -17,9 +13,7 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.copy.PreparedEntries;
-import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.MasterApi;
-import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
@@ -33,7 +27,6 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.SpecialFile;
 import io.leasefs.common.model.Xattrs;
-import io.leasefs.common.security.Identity;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -50,7 +43,6 @@ import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster's side of a copy. */
@@ -75,7 +67,6 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   private final LeaseFs client;
-  private final SmallFileReads smallFiles;
   private final TargetDirectories directories;
   private final WriteMode writeMode;
   private final UnaryOperator<CreateOptions> settings;
@@ -91,14 +82,13 @@ final class ClusterTree implements FileTree<FilePath> {
 
   /** {@code time} turns a source's modification time into that of its copy; empty means now. */
   ClusterTree(
-      BaseCommand command,
+      LeaseFs client,
       WriteMode writeMode,
       UnaryOperator<CreateOptions> settings,
       LongFunction<Optional<Long>> time,
       AttributeFailures attributeFailures) {
     this.attributeFailures = attributeFailures;
-    this.client = command.client();
-    this.smallFiles = new SmallFileReads(command);
+    this.client = client;
     this.directories = new TargetDirectories(client);
     this.time = time;
     this.writeMode = writeMode;
@@ -170,11 +160,7 @@ final class ClusterTree implements FileTree<FilePath> {
     return changes;
   }
 
-  /** The master would refuse a whole batch for an invalid name. */
   private static PathChange setOwner(Owner owner) {
-    Stream.of(owner.user(), owner.group())
-        .filter(name -> !name.isEmpty())
-        .forEach(Identity::checkName);
     return new PathChange.SetOwner(Optional.of(owner.user()), Optional.of(owner.group()));
   }
 
@@ -260,21 +246,10 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   @Override
-  public void willOpen(TreeEntry<FilePath> file) {
-    if (file.kind() == TreeEntry.Kind.FILE
-        && file.lengthBytes() <= BulkWriter.MAX_FILE_BYTES
-        && losses == null) {
-      var _ = smallFiles.layout(file.path());
-    }
-  }
-
-  @Override
   public InputStream open(TreeEntry<FilePath> file) {
     return losses != null
         ? new SalvageInput(client, file.path(), losses)
-        : smallFiles
-            .read(requireNonNull(file.status()))
-            .orElseGet(() -> SparseInput.of(client, client.open(file.path().text())));
+        : SparseInput.of(client, client.open(file.path().text()));
   }
 
   @Override
@@ -287,29 +262,24 @@ final class ClusterTree implements FileTree<FilePath> {
     InputStream content = in;
     if (writeMode != WriteMode.IN_PLACE
         && token == 0
-        && (initial.isEmpty() || path.anchor().isEmpty())
-        && source.lengthBytes() <= bulk().maxFileBytes()) {
+        && initial.isEmpty()
+        && source.lengthBytes() <= BulkWriter.MAX_FILE_BYTES) {
       // The length is only a hint: files in /proc, for example, claim to be empty.
-      int most = bulk().maxFileBytes();
-      byte[] head = in.readNBytes(most + 1);
+      byte[] head = in.readNBytes(BulkWriter.MAX_FILE_BYTES + 1);
       long length = head.length;
-      if (length <= BulkWriter.MAX_FILE_BYTES
-          || (length <= most && !(in instanceof SparseInput file && file.hasHoleIn(head)))) {
+      if (length <= BulkWriter.MAX_FILE_BYTES) {
         progress.accept(length);
-        ByteBuffer bytes = ByteBuffer.wrap(head);
-        CreateOptions all = settings.apply(options);
-        var to =
-            new Publication(
-                path, writeMode == WriteMode.REPLACE, modifiedMillis, withXattrs(source));
-        return (initial.isEmpty()
-                ? bulk().put(path.text(), bytes, all, to.replace(), modifiedMillis, to.options())
-                : bulk().put(to, bytes, all, initial))
+        return bulk()
+            .put(
+                path.text(),
+                ByteBuffer.wrap(head),
+                settings.apply(options),
+                writeMode == WriteMode.REPLACE,
+                modifiedMillis,
+                withXattrs(source))
             .thenApply(_ -> length);
       }
       content = new SequenceInputStream(new ByteArrayInputStream(head), in);
-      if (in instanceof SparseInput file) {
-        content = file.through(content);
-      }
     }
     return CompletableFuture.completedFuture(
         put(
@@ -407,11 +377,7 @@ final class ClusterTree implements FileTree<FilePath> {
 
   @Override
   public int checksum(TreeEntry<FilePath> file) {
-    return smallFiles
-        .layout(file.path())
-        .filter(layout -> layout.status().equals(file.status()))
-        .map(SmallFileReads::checksum)
-        .orElseGet(() -> client.checksum(file.path().text()).crc32c());
+    return client.checksum(file.path().text()).crc32c();
   }
 
   /** Closed with the client. */
@@ -489,34 +455,24 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   @Override
-  public CompletableFuture<TreeEntry<FilePath>> createDirectory(
-      FilePath path, TreeEntry<?> source) {
+  public TreeEntry<FilePath> createDirectory(FilePath path, TreeEntry<?> source) {
     boolean parents = settings.apply(CreateOptions.DEFAULT).parents();
-    int mode = creationMode(source) | OWNER_ALL;
-    List<PathChange> initial = settingsOf(path, source, source.mode() | OWNER_ALL);
-    List<PathChange> group = new ArrayList<>(initial);
-    group.addFirst(PathChange.Mkdir.withoutParents(mode));
-    return Futures.tolerate(
-            bulk().apply(path, group), ErrorCode.NOT_FOUND, ErrorCode.ALREADY_EXISTS)
-        .thenApply(created -> {
-          FileStatus made =
-              created.orElseGet(
-                  () -> new PreparedEntries(client, initial).directory(path, parents, mode));
-          var _ = directories.add(made);
-          return entry(made);
-        });
+    int mode = source.mode() | OWNER_ALL;
+    return entry(
+        new PreparedEntries(client, settingsOf(path, source, mode))
+            .directory(path, parents, creationMode(source) | OWNER_ALL));
   }
 
   @Override
   public void allowWrites(TreeEntry<FilePath> directory) {
     if ((directory.mode() & OWNER_ALL) != OWNER_ALL) {
-      PathChange open = modeAndTime(directory.mode() | OWNER_ALL, Optional.empty());
-      var _ = LeaseFs.join(setIfPermitted(directory.path(), List.of(open)));
+      setIfPermitted(
+          directory.path(), List.of(modeAndTime(directory.mode() | OWNER_ALL, Optional.empty())));
     }
   }
 
   @Override
-  public CompletableFuture<?> setAttributes(TreeEntry<FilePath> present, TreeEntry<?> source) {
+  public void setAttributes(TreeEntry<FilePath> present, TreeEntry<?> source) {
     FilePath path = present.path();
     EntryAttributes old = present.attributes();
     EntryAttributes wanted = source.attributes().appliedTo(present);
@@ -531,11 +487,8 @@ final class ClusterTree implements FileTree<FilePath> {
       changes.add(PathChange.SetAcl.exactly(wanted.mode(), wanted.acl()));
     }
     changes.add(modeAndTime(wanted.mode(), time.apply(source.modifiedMillis())));
-    CompletableFuture<?> set = setIfPermitted(path, changes);
-    return missingDefaults(present, source)
-        .<CompletableFuture<?>>map(
-            change -> CompletableFuture.allOf(set, setIfPermitted(path, List.of(change))))
-        .orElse(set);
+    setIfPermitted(path, changes);
+    missingDefaults(present, source).ifPresent(change -> setIfPermitted(path, List.of(change)));
   }
 
   private static List<PathChange> xattrChanges(Xattrs old, Xattrs wanted) {
@@ -556,25 +509,15 @@ final class ClusterTree implements FileTree<FilePath> {
     return new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), modifiedMillis);
   }
 
-  private CompletableFuture<Void> setIfPermitted(FilePath path, List<PathChange> changes) {
-    return Futures.tolerate(bulk().apply(path, changes), ErrorCode.PERMISSION)
-        .thenAccept(set -> {
-          if (set.isEmpty()) {
-            attributeFailures.report(path, "only its owner may set them");
-          }
-        });
+  private void setIfPermitted(FilePath path, List<PathChange> changes) {
+    List<PathChange.At> group = changes.stream().map(change -> change.at(path)).toList();
+    if (!Tolerated.run(() -> client.apply(group), ErrorCode.PERMISSION)) {
+      attributeFailures.report(path, "only its owner may set them");
+    }
   }
 
-  /** A tree shares no batch, which bounds the work of one log entry. */
   @Override
-  public CompletableFuture<?> delete(TreeEntry<FilePath> entry) {
-    if (entry.isDirectory()) {
-      client.delete(entry.path().text(), /* recursive= */ true, /* skipTrash= */ false);
-      return Futures.done();
-    }
-    var delete =
-        new PathChange.Delete(
-            /* recursive= */ false, /* skipTrash= */ false, /* expendable= */ false);
-    return bulk().apply(entry.path(), List.of(delete));
+  public void delete(FilePath path) {
+    client.delete(path.text(), /* recursive= */ true, /* skipTrash= */ false);
   }
 }

@@ -123,7 +123,7 @@ final class CpCommand extends TransferCommand {
     }
     ClusterTree cluster =
         new ClusterTree(
-            this,
+            client(),
             ClusterTree.WriteMode.atomic(force && !keepExisting),
             options -> options.withParents(source.isDirectory()),
             millis -> preserve || archive ? Optional.of(millis) : Optional.empty(),

@@ -11,8 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 
 /**
- * One side of a copy: the local file system or the cluster. Thread-safe. Calls block, but a change
- * that returns a future may still wait for its batch.
+ * One side of a copy: the local file system or the cluster. Thread-safe; calls block.
  *
  * @param <P> the type of a path
  */
@@ -56,11 +55,6 @@ interface FileTree<P> {
     return false;
   }
 
-  /**
-   * Announces that a file will be opened soon. Only the thread that compares files may call this.
-   */
-  default void willOpen(TreeEntry<P> file) {}
-
   InputStream open(TreeEntry<P> file) throws IOException;
 
   /**
@@ -86,7 +80,7 @@ interface FileTree<P> {
     return false;
   }
 
-  /** The CRC32C of a file's content. Only one thread may call this. */
+  /** The CRC32C of a file's content. */
   int checksum(TreeEntry<P> file) throws IOException;
 
   /** Whether an entry has this modification time, as precisely as this tree stores times. */
@@ -99,14 +93,14 @@ interface FileTree<P> {
     return source.attributes().appliedTo(entry).equals(entry.attributes());
   }
 
-  CompletableFuture<TreeEntry<P>> createDirectory(P path, TreeEntry<?> source) throws IOException;
+  TreeEntry<P> createDirectory(P path, TreeEntry<?> source) throws IOException;
 
   /** Lets the entries of a read-only directory be changed, until its attributes are set again. */
   default void allowWrites(TreeEntry<P> directory) throws IOException {}
 
   /** Gives a copy the attributes and modification time of {@code source}, if that is allowed. */
-  CompletableFuture<?> setAttributes(TreeEntry<P> copy, TreeEntry<?> source) throws IOException;
+  void setAttributes(TreeEntry<P> copy, TreeEntry<?> source) throws IOException;
 
   /** Deletes a file, or a directory with its contents. */
-  CompletableFuture<?> delete(TreeEntry<P> entry) throws IOException;
+  void delete(P path) throws IOException;
 }

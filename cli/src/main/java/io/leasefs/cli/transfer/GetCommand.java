@@ -132,7 +132,7 @@ final class GetCommand extends TransferCommand implements ReadOnlyCommand {
     Path target = localPath(destination.of(source.name(), source.isDirectory()));
     ClusterTree cluster =
         new ClusterTree(
-            this,
+            client(),
             ClusterTree.WriteMode.CREATE,
             UnaryOperator.identity(),
             Optional::of,

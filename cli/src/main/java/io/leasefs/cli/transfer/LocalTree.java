@@ -11,7 +11,6 @@ import com.google.common.collect.Maps;
 import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.command.NativeCalls;
 import io.leasefs.cli.transfer.EntryAttributes.Owner;
-import io.leasefs.client.edge.Futures;
 import io.leasefs.client.nio.Modes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -427,14 +426,13 @@ final class LocalTree implements FileTree<Path> {
   }
 
   @Override
-  public CompletableFuture<TreeEntry<Path>> createDirectory(Path path, TreeEntry<?> source)
-      throws IOException {
+  public TreeEntry<Path> createDirectory(Path path, TreeEntry<?> source) throws IOException {
     Path parent = path.getParent();
     if (parent != null && !Files.exists(parent)) {
       Files.createDirectories(parent);
     }
     Files.createDirectory(path, initialMode(source, OWNER_ALL));
-    return CompletableFuture.completedFuture(stat(path));
+    return stat(path);
   }
 
   @Override
@@ -452,10 +450,8 @@ final class LocalTree implements FileTree<Path> {
   }
 
   @Override
-  public CompletableFuture<?> setAttributes(TreeEntry<Path> copy, TreeEntry<?> source)
-      throws IOException {
+  public void setAttributes(TreeEntry<Path> copy, TreeEntry<?> source) throws IOException {
     attributesOf(copy, copy.path()).copyFrom(source);
-    return Futures.done();
   }
 
   private LocalAttributes attributesOf(TreeEntry<Path> entry, Path finalName) {
@@ -483,12 +479,7 @@ final class LocalTree implements FileTree<Path> {
   }
 
   @Override
-  public CompletableFuture<?> delete(TreeEntry<Path> entry) throws IOException {
-    delete(entry.path());
-    return Futures.done();
-  }
-
-  private void delete(Path path) throws IOException {
+  public void delete(Path path) throws IOException {
     if (Files.isDirectory(path, NOFOLLOW_LINKS)) {
       try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
         allowWrites(stat(path));

@@ -110,7 +110,7 @@ final class PutCommand extends TransferCommand {
     LocalTree local = localTree(links, /* replace= */ false, LocalTree.Verifier.NONE);
     ClusterTree cluster =
         new ClusterTree(
-            this,
+            client(),
             direct ? ClusterTree.WriteMode.IN_PLACE : ClusterTree.WriteMode.atomic(force),
             storage.settings(parents),
             Optional::of,

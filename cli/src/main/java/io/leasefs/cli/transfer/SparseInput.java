@@ -62,11 +62,6 @@ final class SparseInput extends FilterInputStream {
     return new SparseInput(filter, holes);
   }
 
-  /** Whether {@link #copy} would make a hole within these first bytes of the file. */
-  boolean hasHoleIn(byte[] head) throws IOException {
-    return dataEnd(head, 0, head.length) < head.length;
-  }
-
   /** Returns the length. If the file has any hole, all its pages of zeros become holes. */
   long copy(byte[] piece, OutputStream out, HoleWriter holeWriter, LongConsumer progress)
       throws IOException {

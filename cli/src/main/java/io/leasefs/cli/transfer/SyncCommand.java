@@ -160,7 +160,7 @@ final class SyncCommand extends TransferCommand {
   private ClusterTree clusterTree(String top) {
     ClusterTree tree =
         new ClusterTree(
-            this,
+            client(),
             ClusterTree.WriteMode.REPLACE,
             storage.settings(/* parents= */ true),
             Optional::of,

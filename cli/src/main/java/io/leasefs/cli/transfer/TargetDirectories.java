@@ -7,11 +7,10 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileDefaults;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.FileStatus;
 
 /** Remembers what the directories that receive copies pass on to them. Thread-safe; blocks. */
 final class TargetDirectories {
-  private static final int MAX_DIRECTORIES = 10_000;
+  private static final int MAX_DIRECTORIES = 1_000;
 
   record Inheritance(boolean hasDefaultAcl, FileDefaults fileDefaults, String group) {}
 
@@ -36,20 +35,15 @@ final class TargetDirectories {
                   ErrorCode.NOT_FOUND,
                   ErrorCode.NOT_A_DIRECTORY,
                   ErrorCode.PERMISSION)
-              .map(this::add)
+              .map(found ->
+                  new Inheritance(
+                      !found.acl().defaults().isEmpty(), found.fileDefaults(), found.group()))
               .orElseGet(() ->
                   directory.isRoot()
                       ? new Inheritance(/* hasDefaultAcl= */ false, FileDefaults.NONE, "")
                       : of(directory.parent()));
       known.put(directory, inheritance);
     }
-    return inheritance;
-  }
-
-  Inheritance add(FileStatus found) {
-    var inheritance =
-        new Inheritance(!found.acl().defaults().isEmpty(), found.fileDefaults(), found.group());
-    known.put(found.path(), inheritance);
     return inheritance;
   }
 }

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
-import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.NameOrder;
@@ -13,8 +12,6 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +47,6 @@ final class TreeCopy<S, T> {
   }
 
   private static final CompletableFuture<Boolean> DONE = CompletableFuture.completedFuture(true);
-  private static final int MAX_DELETIONS = 2048;
 
   private final FileTree<S> from;
   private final AttributePolicy<S, T> policy;
@@ -62,9 +58,6 @@ final class TreeCopy<S, T> {
   private final FileCopy<S, T> files;
   private final FirstNames<T> firstNames = new FirstNames<>();
   private final Deque<Directory> walk = new ArrayDeque<>();
-
-  /** The deletions that have been started and not yet reported, in their order. */
-  private final Map<T, CompletableFuture<?>> deletions = new LinkedHashMap<>();
 
   /** Second attempts, each of which runs alone. The walk pauses for them, so they stay few. */
   private final Deque<Runnable> retries = new ArrayDeque<>();
@@ -236,11 +229,7 @@ final class TreeCopy<S, T> {
         report.adjusted(String.valueOf(target));
       }
       if (rules.delete()) {
-        try {
-          deleteExtras(directory);
-        } finally {
-          finishDeletions();
-        }
+        deleteExtras(directory);
       }
       directory.targets = Iterators.peekingIterator(to.list(target));
     }
@@ -253,14 +242,17 @@ final class TreeCopy<S, T> {
   /** The walk waits only for the top directory, whose failure is that of the whole copy. */
   private void create(Directory directory) throws IOException {
     if (directory.parent == null) {
-      var _ = LeaseFs.join(directory.createCopy());
+      directory.createCopy();
       return;
     }
     directory.unfinished++;
     directory.created =
         tasks.submit(
             directory.parent.created,
-            directory::createCopy,
+            () -> {
+              directory.createCopy();
+              return DONE;
+            },
             _ -> release(directory),
             failure -> {
               report.failed(String.valueOf(directory.target), failure);
@@ -297,25 +289,12 @@ final class TreeCopy<S, T> {
       }
     }
     if (whole) {
-      if (entry.isDirectory() || deletions.size() == MAX_DELETIONS) {
-        finishDeletions();
+      if (!rules.dryRun()) {
+        to.delete(entry.path());
       }
-      deletions.put(entry.path(), rules.dryRun() ? DONE : to.delete(entry));
+      report.deleted(String.valueOf(entry.path()));
     }
     return whole;
-  }
-
-  private void finishDeletions() {
-    Map<T, CompletableFuture<?>> started = new LinkedHashMap<>(deletions);
-    deletions.clear();
-    started.forEach((path, deletion) -> {
-      try {
-        var _ = LeaseFs.join(deletion);
-        report.deleted(String.valueOf(path));
-      } catch (LeaseFsException e) {
-        report.failed(String.valueOf(path), e);
-      }
-    });
   }
 
   /** The copy of a source that cannot be read is kept. */
@@ -336,9 +315,6 @@ final class TreeCopy<S, T> {
       Directory parent, TreeEntry<S> source, T target, @Nullable TreeEntry<T> replaced)
       throws IOException {
     parent.beforeChange();
-    if (!rules.dryRun()) {
-      from.willOpen(source);
-    }
     report.started();
     if (rules.dryRun()) {
       firstNames.add(source, new FirstNames.First<>(target, DONE, null));
@@ -390,7 +366,10 @@ final class TreeCopy<S, T> {
     var _ =
         tasks.submit(
             DONE,
-            () -> to.setAttributes(copy, source),
+            () -> {
+              to.setAttributes(copy, source);
+              return DONE;
+            },
             _ -> release(parent),
             failure -> {
               report.failed(String.valueOf(copy.path()), failure);
@@ -430,7 +409,7 @@ final class TreeCopy<S, T> {
     volatile TreeEntry<S> wanted;
 
     boolean changed;
-    CompletableFuture<?> created = DONE;
+    CompletableFuture<Boolean> created = DONE;
 
     Directory(
         @Nullable Directory parent, TreeEntry<S> source, T target, @Nullable TreeEntry<T> existing)
@@ -445,9 +424,9 @@ final class TreeCopy<S, T> {
       this.sources = Iterators.filter(from.list(source.path()), filter::covers);
     }
 
-    CompletableFuture<Void> createCopy() throws IOException {
+    void createCopy() throws IOException {
       wanted = policy.forNew(source, target, null);
-      return to.createDirectory(target, wanted).thenAccept(made -> copy = made);
+      copy = to.createDirectory(target, wanted);
     }
 
     void beforeChange() throws IOException {

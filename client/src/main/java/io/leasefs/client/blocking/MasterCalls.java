@@ -1,11 +1,9 @@
 package io.leasefs.client.blocking;
 
-import com.google.common.collect.Iterables;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Greeting;
-import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.model.FilePath;
@@ -16,7 +14,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -146,23 +143,6 @@ public final class MasterCalls {
   public List<SmallFiles.Outcome> send(String what, List<SmallFiles.Change> changes) {
     beforeRequest();
     return Waits.change(router.writeFiles(what, SmallFiles.Batch.of(changes))).outcomes();
-  }
-
-  /** Sends changes in as many batches as they need. A group has one outcome, like any change. */
-  public void sendAll(
-      String what, List<? extends SmallFiles.Change> changes, Consumer<SmallFiles.Outcome> each) {
-    for (List<SmallFiles.Change> batch : batches(List.copyOf(changes))) {
-      FilePath first =
-          Iterables.getLast(batch.get(0).members()) instanceof PathChange.At at
-              ? at.path()
-              : FilePath.ROOT;
-      List<SmallFiles.Outcome> outcomes = counted(first, () -> send(what, batch));
-      int last = -1;
-      for (SmallFiles.Change change : batch) {
-        last += change.members().size();
-        each.accept(outcomes.get(last));
-      }
-    }
   }
 
   /** Counts a call as one operation in the directory that holds this path. */

@@ -1,5 +1,6 @@
 package io.leasefs.client.blocking;
 
+import com.google.common.collect.Lists;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -8,7 +9,6 @@ import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 
 /**
@@ -37,12 +37,13 @@ public final class TreeDeletion {
         FilePath path = directory.child(entry.path().name());
         // Each tree has its own batch, which bounds the work of one log entry.
         if (entry.isDirectory() && entry.chunkCount() > 0) {
-          deleteAll(directory, List.of(path));
+          deleteAll(List.of(path));
         } else {
           leaves.add(path);
         }
       }
-      deleteAll(directory, leaves);
+      int longest = directory.text().length() + 1 + FilePath.MAX_NAME_BYTES;
+      Lists.partition(leaves, SmallFiles.MAX_BATCH_PATH_CHARS / longest).forEach(this::deleteAll);
     }
   }
 
@@ -59,22 +60,24 @@ public final class TreeDeletion {
     return page.size() == 1 && page.get(0).path().equals(directory) ? List.of() : page;
   }
 
-  private void deleteAll(FilePath directory, List<FilePath> paths) {
-    Iterator<FilePath> sent = paths.iterator();
-    masters.sendAll(
-        "delete " + directory,
-        paths.stream().map(delete::at).toList(),
-        outcome -> {
-          FilePath path = sent.next();
-          if (outcome instanceof SmallFiles.Failed failure
-              && failure.reason() == ErrorReason.TREE_TOO_LARGE) {
-            empty(path);
-            outcome = masters.send("delete " + path, List.of(delete.at(path))).get(0);
-          }
-          if (outcome instanceof SmallFiles.Failed failure
-              && failure.code() != ErrorCode.NOT_FOUND) {
-            throw failure.toException();
-          }
-        });
+  private void deleteAll(List<FilePath> paths) {
+    List<SmallFiles.Outcome> outcomes = send(paths);
+    for (int i = 0; i < paths.size(); i++) {
+      SmallFiles.Outcome outcome = outcomes.get(i);
+      if (outcome instanceof SmallFiles.Failed failure
+          && failure.reason() == ErrorReason.TREE_TOO_LARGE) {
+        empty(paths.get(i));
+        outcome = send(List.of(paths.get(i))).get(0);
+      }
+      if (outcome instanceof SmallFiles.Failed failure && failure.code() != ErrorCode.NOT_FOUND) {
+        throw failure.toException();
+      }
+    }
+  }
+
+  private List<SmallFiles.Outcome> send(List<FilePath> paths) {
+    var changes = paths.stream().<SmallFiles.Change>map(delete::at).toList();
+    var batch = SmallFiles.Batch.of(changes);
+    return Waits.change(masters.router().writeFiles("delete " + paths.get(0), batch)).outcomes();
   }
 }

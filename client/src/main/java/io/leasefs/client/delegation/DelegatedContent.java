@@ -66,22 +66,15 @@ final class DelegatedContent implements DelegatedFiles {
     return underLock(
         file,
         false,
-        (session, node) -> {
-          FileContents contents = session.contents;
-          if (!direction.changes(node.length, length)) {
-            return contents.has(node);
-          }
-          if (length == 0 && !holder.writing.contains(file) && session.trees.mayRewrite(node)) {
-            contents.adopt(node, !skipTrash);
-          }
-          return contents.has(node)
-              && keptInMemory(
-                  session,
-                  node,
-                  (length == 0 && !skipTrash)
-                      ? contents.replace(node, holder.wallMillis())
-                      : contents.resize(node, length, holder.wallMillis()));
-        });
+        (session, node) ->
+            session.contents.has(node)
+                && (!direction.changes(node.length, length)
+                    || keptInMemory(
+                        session,
+                        node,
+                        (length == 0 && !skipTrash)
+                            ? session.contents.replace(node, holder.wallMillis())
+                            : session.contents.resize(node, length, holder.wallMillis()))));
   }
 
   /** After a refusal the writers take over, so the memory must not be read any more. */

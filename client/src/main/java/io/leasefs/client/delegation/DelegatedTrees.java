@@ -206,14 +206,6 @@ final class DelegatedTrees {
         .orElse(true);
   }
 
-  /** Whether the master is certain to accept a rewrite of a file for which no writer is open. */
-  boolean mayRewrite(Node file) {
-    return file.rewritable
-        && file.current
-        && isReachable(file)
-        && controls(file, FileMode.READ | FileMode.WRITE);
-  }
-
   /** Ownership makes the sticky bit irrelevant. */
   private boolean controls(Node node, int bits) {
     requireReachable(node);
@@ -221,17 +213,10 @@ final class DelegatedTrees {
   }
 
   private void requireReachable(Node node) {
-    if (!isReachable(node)) {
-      throw new Miss(Miss.Need.MASTER, node);
-    }
-  }
-
-  private boolean isReachable(Node node) {
     for (Node above = node.parent; above != null && user.isPresent(); above = above.parent) {
       if (!permits(above, FileMode.EXECUTE)) {
-        return false;
+        throw new Miss(Miss.Need.MASTER, node);
       }
     }
-    return true;
   }
 }

@@ -92,8 +92,7 @@ final class DelegationSession {
             holder.journalLimit,
             drafts -> holder.smallFiles.commitInOrder(id.id(), drafts),
             this::lost);
-    this.contents =
-        new FileContents(journal, holder.edges.memory(), holder.smallFiles.maxFileBytes());
+    this.contents = new FileContents(journal, holder.edges.memory());
     this.changes = new TreeChanges(trees, contents, locks, journal, defaults, session.firstId());
   }
 

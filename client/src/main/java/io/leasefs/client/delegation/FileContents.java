@@ -20,9 +20,9 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * The content of the small files that a session has created or emptied. A new file joins the
- * journal with its content and attributes, as one change. Later writes replace the whole content
- * while that is cheap. Any other file is adopted only when it is emptied. No I/O and no clock.
+ * The content of the small files that a session has created. A new file joins the journal with its
+ * content and attributes, as one change. Later writes replace the whole content while that is
+ * cheap. A file that has left this class never returns. No I/O and no clock.
  */
 final class FileContents {
   private static final int MAX_TOTAL_BYTES = 32 << 20;
@@ -39,14 +39,8 @@ final class FileContents {
     final Node node;
     byte[] bytes = new byte[0];
 
-    /** Whether the journal or the cluster has the file's creation. */
+    /** Whether the journal has the file's creation. */
     boolean created;
-
-    /**
-     * Whether other clients may have had the file open all along. It then gets only one content,
-     * because a second would free a chunk that they may be reading.
-     */
-    boolean adopted;
 
     /** Whether the journal's last version of it is stored synced. */
     boolean synced;
@@ -82,7 +76,6 @@ final class FileContents {
 
   private final Journal journal;
   private final MemoryShare memory;
-  private final int maxFileBytes;
 
   /** Least recently used first. */
   private final Map<Node, Content> contents = new LinkedHashMap<>(16, 0.75f, true);
@@ -92,8 +85,7 @@ final class FileContents {
 
   private long totalBytes;
 
-  FileContents(Journal journal, MemoryShare memory, int maxFileBytes) {
-    this.maxFileBytes = maxFileBytes;
+  FileContents(Journal journal, MemoryShare memory) {
     this.memory = memory;
     this.journal = journal;
   }
@@ -105,19 +97,6 @@ final class FileContents {
     Content content = new Content(file);
     contents.put(file, content);
     dirty.put(file, content);
-  }
-
-  /** Takes over a file that the caller must now empty, or else release. */
-  void adopt(Node file, boolean keepFormer) {
-    Content known = contents.get(file);
-    if (known == null || known.storedBytes > 0) {
-      release(file);
-      Content content = new Content(file);
-      content.created = true;
-      content.adopted = true;
-      content.nextReplaces = keepFormer;
-      contents.put(file, content);
-    }
   }
 
   boolean has(Node file) {
@@ -147,8 +126,7 @@ final class FileContents {
 
   /** Returns false, having changed nothing, if the result cannot be kept here. */
   boolean write(Node file, long offset, ByteBuffer source, long nowMillis) {
-    long length = Math.max(file.length, offset + source.remaining());
-    if (needsHole(file, offset) || !setLength(file, length, nowMillis)) {
+    if (!resize(file, Math.max(file.length, offset + source.remaining()), nowMillis)) {
       return false;
     }
     source.get(Objects.requireNonNull(contents.get(file)).bytes, (int) offset, source.remaining());
@@ -157,32 +135,20 @@ final class FileContents {
 
   /** Like {@link #write}, for a new length. */
   boolean resize(Node file, long length, long nowMillis) {
-    return !needsHole(file, length) && setLength(file, length, nowMillis);
-  }
-
-  /** Whether a gap up to this offset is left to the writers, which do not store its zeros. */
-  private static boolean needsHole(Node file, long offset) {
-    return offset > Math.max(file.length, SmallFiles.MAX_FILE_BYTES);
-  }
-
-  private boolean setLength(Node file, long length, long nowMillis) {
     Content content = contents.get(file);
     if (content == null
         || length > limit(content)
-        || crowdsOthers(file, length)
         || !reserve(content, (int) length)
         || !charge(content, length)) {
       return false;
     }
     if (length < file.length) {
-      int end = (int) Math.min(file.length, content.bytes.length);
-      Arrays.fill(content.bytes, (int) length, end, (byte) 0);
+      Arrays.fill(content.bytes, (int) length, (int) file.length, (byte) 0);
     }
     file.length = length;
     file.parts = length == 0 ? 0 : 1;
     file.modified(nowMillis);
-    // The master's versions are never negative, so this cannot be taken for one.
-    file.contentVersion = (file.contentVersion + 1) | Long.MIN_VALUE;
+    file.contentVersion++;
     dirty.put(file, content);
     return true;
   }
@@ -211,28 +177,11 @@ final class FileContents {
     return fits;
   }
 
-  /**
-   * Large files that are written side by side must continue as streams, before {@link
-   * #commitIfExcessive} stores the beginning of each as a sealed chunk.
-   */
-  private boolean crowdsOthers(Node file, long length) {
-    return length > Math.max(file.length, SmallFiles.MAX_FILE_BYTES)
-        && dirtyBytes() + length - file.length > MAX_EXCESS_BYTES;
-  }
-
-  private long dirtyBytes() {
-    long bytes = 0;
-    for (Node file : dirty.keySet()) {
-      bytes += file.length;
-    }
-    return bytes;
-  }
-
-  private int limit(Content content) {
+  private static int limit(Content content) {
     if (content.storedBytes == 0) {
-      return maxFileBytes;
+      return SmallFiles.MAX_FILE_BYTES;
     }
-    return content.storedBytes < MAX_STORED_BYTES && !content.adopted ? MAX_REWRITE_BYTES : -1;
+    return content.storedBytes < MAX_STORED_BYTES ? MAX_REWRITE_BYTES : -1;
   }
 
   private boolean reserve(Content content, int length) {
@@ -240,7 +189,7 @@ final class FileContents {
     if (length <= capacity) {
       return true;
     }
-    int larger = Math.max(length, Math.min(maxFileBytes, 2 * capacity));
+    int larger = Math.max(length, Math.min(SmallFiles.MAX_FILE_BYTES, 2 * capacity));
     Iterator<Content> oldest = contents.values().iterator();
     while (totalBytes + larger - capacity > memory.of(MAX_TOTAL_BYTES)) {
       if (!oldest.hasNext()) {
@@ -271,7 +220,11 @@ final class FileContents {
 
   /** Commits the dirty files if they are too much for one flush. Returns whether they were. */
   boolean commitIfExcessive() {
-    boolean excessive = dirtyBytes() > journal.freeBytes() + MAX_EXCESS_BYTES;
+    long dirtyBytes = 0;
+    for (Node file : dirty.keySet()) {
+      dirtyBytes += file.length;
+    }
+    boolean excessive = dirtyBytes > journal.freeBytes() + MAX_EXCESS_BYTES;
     if (excessive) {
       dirtyFiles().forEach(this::commit);
     }
@@ -307,7 +260,7 @@ final class FileContents {
       content.storedBefore = content.storedBytes;
     }
     // A power failure must not take the old version's bytes along with the new ones.
-    content.synced = sync || content.adopted || content.storedBefore > 0 || (replaced && wasSynced);
+    content.synced = sync || content.storedBefore > 0 || (replaced && wasSynced);
     content.storedBytes = content.storedBefore + file.length;
     content.created = true;
     content.lastReplaces = content.nextReplaces || (replaced && content.lastReplaces);
@@ -318,9 +271,7 @@ final class FileContents {
             content.buffer(),
             content.synced,
             content.createdBefore ? rewriting(file, content.lastReplaces) : putting(file));
-    long sequence = add(file, draft);
-    // The truncation of an adopted file stays a change of its own, as it is without a delegation.
-    content.sequence = content.adopted ? 0 : sequence;
+    content.sequence = add(file, draft);
     if (!content.createdBefore) {
       addTimes(file, file.times.asOf(file.modifiedMillis));
     }

@@ -61,9 +61,6 @@ final class Node {
 
   boolean hasSnapshots;
 
-  /** See {@link Caching.Lookup#rewritable}. It holds only while the node is current. */
-  boolean rewritable;
-
   /** Present for the root of a delegation under a quota. */
   @Nullable Budget budget;
 
@@ -101,7 +98,6 @@ final class Node {
   static Node of(Caching.Lookup reply) {
     Node node = new Node(reply.found().orElseThrow().status(), reply.leased());
     node.hasSnapshots = reply.conditions().contains(Delegating.Condition.HAS_SNAPSHOTS);
-    node.rewritable = reply.rewritable();
     return node;
   }
 

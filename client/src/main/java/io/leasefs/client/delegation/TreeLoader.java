@@ -77,7 +77,6 @@ final class TreeLoader {
             session.trees.unshare(node);
           }
           node.plain |= reply.leased();
-          node.rewritable = reply.rewritable();
           node.current = reply.leased() && isSettled(node, closed);
           return true;
         });

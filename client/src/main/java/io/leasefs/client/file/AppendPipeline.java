@@ -5,6 +5,7 @@ import io.leasefs.client.write.append.AsyncAppender;
 import io.leasefs.client.write.append.Written;
 import io.leasefs.client.write.frame.FileSync;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.AppendResult;
@@ -159,7 +160,7 @@ final class AppendPipeline {
         appender.isExclusive()
             && !sent
             && appender.status().chunkCount() == 0
-            && (last == null || last.length() <= context.smallFiles().maxFileBytes());
+            && (last == null || last.length() <= SmallFiles.MAX_FILE_BYTES);
     return small ? closeSmall(last, writtenMillis) : closeLarge(last, writtenMillis);
   }
 

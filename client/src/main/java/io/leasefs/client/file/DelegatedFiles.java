@@ -9,9 +9,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What open files need of a client's delegations. A small new or emptied file is kept in memory
- * until it outgrows that, and then continues with writers. The methods that return no future may be
- * called under a file's lock.
+ * What open files need of a client's delegations. A small new file is kept in memory until it
+ * outgrows that, and then continues with writers. The methods that return no future may be called
+ * under a file's lock.
  */
 public interface DelegatedFiles {
   /** For a client without delegations. */

@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A loss is the failure of an extent, or of the fsync that a close needs. The buffered extents
  * behind a failed one are dropped, so that the file holds a prefix of a sequential writer's bytes.
  *
- * <p>A small file that was created or emptied under a delegation is in the memory of {@link
- * DelegatedFiles}, and needs neither buffer nor writers.
+ * <p>A small file that was created under a delegation is in the memory of {@link DelegatedFiles},
+ * and needs neither buffer nor writers.
  *
  * <p>A file in a versioned bucket stays open at the master from a descriptor's first write to its
  * close, so that those writes are one version.

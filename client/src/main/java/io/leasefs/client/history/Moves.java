@@ -4,7 +4,6 @@ import io.leasefs.client.history.Step.Kind;
 import io.leasefs.common.api.Changes.Change;
 import io.leasefs.common.api.Changes.Name;
 import io.leasefs.common.api.PathChange;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import java.util.ArrayList;
@@ -16,7 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -28,16 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Moves {
   private static final String ASIDE = ".restoring-";
-  private static final int SEARCHABLE = 011;
 
   /** What an earlier restore has moved from the target's own name to one beside it. */
   final List<Version> leftAside = new ArrayList<>();
-
-  /** The steps that make entries private, which must precede all moves. */
-  final List<Step> closings = new ArrayList<>();
-
-  /** By path, whether a directory may not have the permissions that it had at the chosen time. */
-  final Map<FilePath, Boolean> changed = new HashMap<>();
 
   private final Set<FilePath> wanted = new HashSet<>();
   private final Set<FilePath> unplaced = new TreeSet<>();
@@ -54,7 +45,6 @@ final class Moves {
   private final List<FilePath> trees;
   private final @Nullable Past past;
   private Predicate<Version> unexplained = entry -> false;
-  private BiPredicate<Version, FilePath> exposes = (entry, directory) -> false;
 
   private Moves(List<FilePath> trees, @Nullable Past past) {
     this.trees = trees;
@@ -89,7 +79,6 @@ final class Moves {
       VersionSource source, Past past, long atMillis, List<FilePath> trees, Choice top) {
     FilePath target = trees.get(0);
     Moves moves = new Moves(trees, past);
-    moves.exposes = (entry, to) -> moves.exposes(source, past, atMillis, entry, to);
     trees.stream().skip(1).forEach(tree -> source.current(tree).ifPresent(moves.leftAside::add));
     moves.collect(top);
     boolean incomplete = top.doubts.contains(UnrecordedChanges.INCOMPLETE);
@@ -242,45 +231,7 @@ final class Moves {
   private Step move(Kind kind, Version entry, FilePath to) {
     Step step = new Step(kind, to, new PathChange.Rename(to, PathChange.Rename.Mode.NO_REPLACE));
     step.subject = pathOf(entry.path());
-    int mode = entry.status().mode() & ~StepPlanner.GROUP_AND_OTHERS;
-    boolean isOpen =
-        mode != entry.status().mode() && entry.status().details().linkTarget().isEmpty();
-    if (kind == Kind.MOVE && isOpen && exposes.test(entry, to.parent())) {
-      if (entry.status().hasOtherNames()) {
-        throw LeaseFsException.invalid(
-            entry.path() + ": more users might reach this hard link at " + to,
-            "make it private with 'leasefs chmod', or restore a copy with --to");
-      }
-      step.prerequisite = new Step(Kind.SUPPORT, entry.path(), StepPlanner.mode(mode));
-      closings.add(step.prerequisite);
-    }
     moved.put(entry.path(), to);
     return step.of(entry);
-  }
-
-  /** Whether a directory may admit users who could reach the entry neither then nor now. */
-  private boolean exposes(
-      VersionSource source, Past past, long millis, Version entry, FilePath to) {
-    boolean leavesGuard = false;
-    for (FilePath at = entry.path().parent(); !at.isRoot(); at = at.parent()) {
-      var status = source.current(at).map(Version::status);
-      int mode = status.map(one -> one.acl().narrow(one.mode())).orElse(0);
-      leavesGuard |= (mode & SEARCHABLE) != SEARCHABLE && !to.isWithin(pathOf(at));
-    }
-    boolean differs =
-        !past.editsOf(entry.status().id()).isEmpty() || changed.containsKey(FilePath.ROOT);
-    for (FilePath at = to; leavesGuard && !differs && !at.isRoot(); at = at.parent()) {
-      differs = changed.computeIfAbsent(at, path -> mayHaveChangedOutside(source, millis, path));
-    }
-    return leavesGuard && differs;
-  }
-
-  private boolean mayHaveChangedOutside(VersionSource source, long millis, FilePath path) {
-    return !path.isWithin(trees.get(0))
-        && source
-            .current(path.parent())
-            .map(parent -> source.changesAt(new Name(parent.status().id(), path.name()), millis))
-            .filter(r -> r.oldestFirst().isEmpty() && r.hidden.isEmpty() && r.incomplete.isEmpty())
-            .isEmpty();
   }
 }

@@ -68,9 +68,6 @@ final class StepPlanner {
   /** The new names of files that stay, each after the name by which the file is found. */
   private final List<List<Name>> relinked = new ArrayList<>();
 
-  /** The versions of the directories that the restore creates. */
-  private final Map<FilePath, Version> newDirectories = new HashMap<>();
-
   private final List<Version> emptiedLater = new ArrayList<>();
   private final VersionSource source;
   private final Moves moves;
@@ -107,7 +104,6 @@ final class StepPlanner {
     }
     relinked.forEach(this::link);
     linked.values().forEach(this::link);
-    steps.addAll(0, moves.closings);
     steps.addAll(links);
     steps.addAll(lastSteps);
     return steps;
@@ -122,9 +118,6 @@ final class StepPlanner {
     Version wanted = choice.version;
     if (wanted == null && !(choice.directory && (versioned || !choice.children.isEmpty()))) {
       return;
-    }
-    if (wanted != null && choice.directory && !choice.doubts.isEmpty()) {
-      moves.changed.put(path, true);
     }
     if (wanted != null && !choice.needsLink && moves.isWanted(wanted)) {
       keep(path, choice, wanted, present, way);
@@ -144,7 +137,6 @@ final class StepPlanner {
     } else if (present == null) {
       newDirectory(path, choice, way);
     } else {
-      moves.changed.put(path, true);
       existingDirectory(path, choice, present, way);
     }
   }
@@ -155,11 +147,9 @@ final class StepPlanner {
     if (present != null && !present.path().equals(wanted.path()) && !makeRoom(present)) {
       return;
     }
-    Optional<Step> move = moves.place(wanted, path);
-    move.ifPresent(steps::add);
+    moves.place(wanted, path).ifPresent(steps::add);
     if (choice.directory) {
-      int lost = move.map(step -> step.prerequisite).isPresent() ? GROUP_AND_OTHERS : 0;
-      entries(path, choice, choice.children, choice.stored, wanted.status().mode() & ~lost, way);
+      entries(path, choice, choice.children, choice.stored, wanted.status().mode(), way);
     }
   }
 
@@ -219,23 +209,10 @@ final class StepPlanner {
           new PathChange.CopyVersion(
               copy.entry(), from, /* replace= */ false, copy.keepParentTime());
       PathChange link = new PathChange.CreateLink(first.path, Optional.of(instead));
-      if (!returnsWithItsDirectory(name.path, copy) && !source.checksLinks.get()) {
-        link = instead;
-        doubts.add(
-            new Doubt(name.path, "is a separate file, because the upgrade is not finalized"));
-      }
       Step linked = new Step(name.copy.kind, name.path, link).after(first.copy);
       linked.version = name.copy.version; // If the copy is not exact, none of its names is.
       links.add(linked);
     }
-  }
-
-  /** If so, the master keeps the directory private where necessary, which protects a link too. */
-  private boolean returnsWithItsDirectory(FilePath path, PathChange.CopyVersion copy) {
-    Version directory = newDirectories.get(path.parent());
-    return directory != null
-        && directory.entry() == copy.entry()
-        && directory.path().equals(copy.source().parent());
   }
 
   private void newDirectory(FilePath path, Choice choice, Way way) {
@@ -248,7 +225,6 @@ final class StepPlanner {
     }
     Step made = bring(path, wanted, /* replace= */ false, way);
     steps.add(made);
-    newDirectories.put(path, wanted);
     boolean moved = leavesTrash(path, wanted, way);
     if (!moved && inPlace && wanted.node().hasSettings()) {
       doubts.add(new Doubt(path, "its quota, erasure coding policy or schedule is not restored"));

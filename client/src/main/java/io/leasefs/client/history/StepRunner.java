@@ -62,8 +62,7 @@ public final class StepRunner {
         flush();
       }
       if (step.prerequisite != null && step.prerequisite.result == null) {
-        notMoved(step);
-        if (step.kind != Kind.SUPPORT && !step.isMove()) {
+        if (step.kind != Kind.SUPPORT) {
           doubts.add(new Doubt(step.path, "is a hard link to a file that was not restored"));
         }
       } else if (step.needsMoves && moveFailed) {

@@ -21,16 +21,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
  * Reads the stored states and the change records for one plan. It keeps what it has read, except
  * for records and for the entries of directories. Not thread-safe.
  */
 public final class VersionSource {
-  /** Whether the master refuses a restored hard link that more users could reach. */
-  final Supplier<Boolean> checksLinks;
-
   private final FilePath named;
   private final Function<Query, Page> pages;
   private final Function<Changes.Query, Changes.Page> changePages;
@@ -41,9 +37,7 @@ public final class VersionSource {
   public VersionSource(
       FilePath named,
       Function<Query, Page> pages,
-      Function<Changes.Query, Changes.Page> changePages,
-      Supplier<Boolean> checksLinks) {
-    this.checksLinks = checksLinks;
+      Function<Changes.Query, Changes.Page> changePages) {
     this.named = named;
     this.pages = pages;
     this.changePages = changePages;

@@ -2,21 +2,17 @@ package io.leasefs.client.lookup;
 
 import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
-import io.leasefs.client.edge.Futures;
-import io.leasefs.client.edge.Network;
 import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.read.FileLengths;
 import io.leasefs.client.read.FileLengths.IfUnavailable;
-import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.KeyVersions;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileId;
@@ -26,12 +22,8 @@ import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -41,20 +33,11 @@ import org.jspecify.annotations.Nullable;
 public final class Lookups {
   private static final int LIST_PAGE = 1000;
 
-  /** The master locates up to eight chunks of each file in a page of this size. */
-  private static final int LOCATED_PAGE = 512;
-
-  /** An older page that was read ahead is fetched again, since commands may delete by its times. */
-  private static final long FRESH_NANOS = 1_000_000_000L;
-
   private final MasterCalls masters;
-  private final Network network;
   private final FileLengths lengths;
   private final @Nullable MetadataCache cache;
 
-  public Lookups(
-      MasterCalls masters, Network network, FileLengths lengths, @Nullable MetadataCache cache) {
-    this.network = network;
+  public Lookups(MasterCalls masters, FileLengths lengths, @Nullable MetadataCache cache) {
     this.masters = masters;
     this.lengths = lengths;
     this.cache = cache;
@@ -113,12 +96,12 @@ public final class Lookups {
 
   public List<FileStatus> list(String path, String after, int limit) {
     FilePath parsed = FilePath.parse(path);
-    return page(path, () -> loggedEntries(parsed, after, limit));
-  }
-
-  private List<FileStatus> page(String directory, Supplier<List<FileStatus>> logged) {
-    return lengths.completeAll(
-        masters.router().activity().callInDirectory(directory, logged), IfUnavailable.SKIP);
+    List<FileStatus> page =
+        masters
+            .router()
+            .activity()
+            .callInDirectory(path, () -> loggedEntries(parsed, after, limit));
+    return lengths.completeAll(page, IfUnavailable.SKIP);
   }
 
   private List<FileStatus> loggedEntries(FilePath path, String after, int limit) {
@@ -132,105 +115,8 @@ public final class Lookups {
     return masters.ask("list " + path, master -> master.list(path, after, limit));
   }
 
-  public Listing list(String path) {
-    Listing listing = new Listing(LIST_PAGE, after -> list(path, after, LIST_PAGE));
-    boolean unused = listing.hasNext();
-    return listing;
-  }
-
-  /**
-   * Asks for a directory's first page, and waits for it only when the result is used. A failure at
-   * any page ends the listing, and goes to {@code ifFailed}. A file has no entries.
-   */
-  public Iterator<FileStatus> startListing(
-      FilePath directory, Consumer<LeaseFsException> ifFailed) {
-    return start(directory, LIST_PAGE, after -> askForPage(directory, after, LIST_PAGE), ifFailed);
-  }
-
-  /**
-   * Like {@link #startListing}, and puts the entries' layouts in a concurrent map. Those of large
-   * or unreadable files are incomplete.
-   */
-  public Iterator<FileStatus> startLocatedListing(
-      FilePath directory, Map<FilePath, FileLayout> layouts, Consumer<LeaseFsException> ifFailed) {
-    Caching.Session none = Caching.Session.none(masters.router().client());
-    Function<String, CompletableFuture<List<FileStatus>>> pages =
-        after ->
-            // A master that is read-only after a restore answers only ordinary listings.
-            Futures.tolerate(
-                    masters
-                        .router()
-                        .ask(
-                            "list " + directory,
-                            to -> to.cacheList(none, directory, after, LOCATED_PAGE)),
-                    ErrorCode.LOG_SHORT)
-                .thenCompose(located -> {
-                  located.stream()
-                      .flatMap(page -> page.entries().stream())
-                      .forEach(
-                          it -> it.found().ifPresent(one -> layouts.put(one.status().path(), one)));
-                  // A subdirectory may be delegated. Only an ordinary listing recalls it.
-                  return located
-                      .map(page -> page.statuses())
-                      .filter(page -> page.stream().noneMatch(FileStatus::folder))
-                      .map(CompletableFuture::completedFuture)
-                      .orElseGet(() -> askForPage(directory, after, LOCATED_PAGE));
-                });
-    return start(directory, LOCATED_PAGE, pages, ifFailed);
-  }
-
-  private CompletableFuture<List<FileStatus>> askForPage(FilePath path, String after, int limit) {
-    return masters
-        .router()
-        .ask("list " + path, master -> master.list(path, after, limit))
-        .thenApply(page -> page.size() == 1 && page.get(0).path().equals(path) ? List.of() : page);
-  }
-
-  private Listing start(
-      FilePath directory,
-      int pageSize,
-      Function<String, CompletableFuture<List<FileStatus>>> pages,
-      Consumer<LeaseFsException> ifFailed) {
-    masters.beforeRequest();
-    CompletableFuture<List<FileStatus>> first = pages.apply("");
-    long asked = masters.nanos();
-    return new Listing(
-        pageSize,
-        after -> {
-          boolean usable =
-              after.isEmpty()
-                  && (!first.isDone()
-                      || first.isCompletedExceptionally()
-                      || masters.nanos() - asked < FRESH_NANOS);
-          try {
-            return page(directory.text(), () -> Waits.join(usable ? first : pages.apply(after)));
-          } catch (LeaseFsException failure) {
-            ifFailed.accept(failure);
-            return List.of();
-          }
-        });
-  }
-
-  /**
-   * Lists a file and the entries that follow it, as {@link MasterApi#cacheList} does without a
-   * session, and keeps their access tokens.
-   */
-  public List<FileLayout> layoutsFrom(FilePath file, int limit) {
-    String name = file.name();
-    int last = name.offsetByCodePoints(name.length(), -1);
-    int[] justBefore = {name.codePointAt(last) - 1, Character.MAX_CODE_POINT};
-    String after = name.substring(0, last) + new String(justBefore, 0, justBefore.length);
-    var none = Caching.Session.none(masters.router().client());
-    long askedAt = masters.nanos();
-    List<FileLayout> layouts = new ArrayList<>();
-    for (Caching.Lookup entry :
-        masters
-            .ask("open " + file, to -> to.cacheList(none, file.parent(), after, limit))
-            .entries()) {
-      entry.readToken().ifPresent(token -> network.useReadToken(token, askedAt));
-      layouts.add(entry.found().orElseThrow());
-    }
-    return layouts;
+  public Iterator<FileStatus> list(String path) {
+    return new Listing(path);
   }
 
   /** One page of a bucket's objects, with their lengths as {@link #list} has them. */
@@ -324,36 +210,20 @@ public final class Lookups {
     return Tolerated.get(lookup, ErrorCode.NOT_FOUND);
   }
 
-  /** The entries of a directory, which it fetches page by page. Not thread-safe. */
-  public final class Listing implements Iterator<FileStatus> {
-    private final int pageSize;
-    private final Function<String, List<FileStatus>> pageAfter;
-    private List<FileStatus> page = List.of();
-    private boolean more = true;
+  private final class Listing implements Iterator<FileStatus> {
+    private final String path;
+    private List<FileStatus> page;
     private int at;
-    private long askedNanos;
-    private long changesBefore;
 
-    private Listing(int pageSize, Function<String, List<FileStatus>> pageAfter) {
-      this.pageSize = pageSize;
-      this.pageAfter = pageAfter;
-    }
-
-    /**
-     * Whether the present page is under a second old, and this client has changed nothing since.
-     */
-    public boolean isFresh() {
-      return masters.nanos() - askedNanos < FRESH_NANOS
-          && masters.router().changesBegun() == changesBefore;
+    Listing(String path) {
+      this.path = path;
+      this.page = list(path, "", LIST_PAGE);
     }
 
     @Override
     public boolean hasNext() {
-      if (more && at == page.size()) {
-        askedNanos = masters.nanos();
-        changesBefore = masters.router().changesBegun();
-        page = pageAfter.apply(at == 0 ? "" : page.get(at - 1).path().name());
-        more = page.size() == pageSize;
+      if (at == LIST_PAGE && page.size() == LIST_PAGE) {
+        page = list(path, page.get(at - 1).path().name(), LIST_PAGE);
         at = 0;
       }
       return at < page.size();

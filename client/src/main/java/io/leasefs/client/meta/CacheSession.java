@@ -260,14 +260,11 @@ final class CacheSession {
     }
   }
 
-  /** Counts a name that was looked up on its own, under the current lease of its directory. */
-  synchronized void countLookup(FilePath path, boolean exists) {
+  /** Counts an entry that was fetched on its own, under the current lease of its directory. */
+  synchronized void countLookup(FilePath path) {
     String parent = path.parent().text();
     if (!selective && entries.containsKey(parent)) {
-      directories
-          .computeIfAbsent(parent, text -> new Directory())
-          .lookups
-          .count(path.name(), exists);
+      directories.computeIfAbsent(parent, text -> new Directory()).lookups.count(path.name());
     }
   }
 
@@ -275,7 +272,7 @@ final class CacheSession {
   synchronized Optional<SiblingLookups.Page> claimListing(
       FileStatus status, String name, int capacity) {
     return Optional.ofNullable(directories.get(status.path().text()))
-        .flatMap(directory -> directory.lookups.claim(status, name, directory.listing, capacity));
+        .flatMap(directory -> directory.lookups.claim(status, name, capacity));
   }
 
   /** Reports the page that was listed instead of looking up this path. */

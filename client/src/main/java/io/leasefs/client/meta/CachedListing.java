@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,13 +64,6 @@ final class CachedListing {
         && !positions.containsKey(name)
         && !name.equals(SnapshotApi.DIRECTORY_NAME)
         && !name.startsWith(FilePath.HIDDEN_PREFIX);
-  }
-
-  /** The name after which the listing continues; empty if it is complete. */
-  synchronized Optional<String> continuesAfter() {
-    return complete
-        ? Optional.empty()
-        : Optional.of(entries.isEmpty() ? "" : entries.get(entries.size() - 1).path().name());
   }
 
   synchronized int size() {

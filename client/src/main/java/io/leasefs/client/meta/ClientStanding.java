@@ -2,16 +2,14 @@ package io.leasefs.client.meta;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.ServerAddress;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Records the faults that only a new client can overcome: an eviction, and another cluster at the
- * masters' address. It also keeps what the last greeting said about the cluster. Thread-safe.
+ * masters' address. Thread-safe.
  */
 final class ClientStanding {
   /** Completes with the first fault. */
@@ -19,10 +17,6 @@ final class ClientStanding {
 
   /** The configured id, or else the first that a master has named. */
   final AtomicReference<String> clusterId = new AtomicReference<>("");
-
-  volatile FeatureLevel featureLevel = FeatureLevel.INITIAL;
-
-  final AtomicLong changesBegun = new AtomicLong();
 
   /** If set, every request fails with it, because ids and sessions mean something else there. */
   volatile @Nullable LeaseFsException otherCluster;

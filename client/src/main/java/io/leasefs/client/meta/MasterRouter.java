@@ -17,7 +17,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.Locality;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.RequestId;
@@ -218,14 +217,9 @@ public final class MasterRouter {
 
   /**
    * Returns the cluster's id and defaults, which are cached. Fails if the cluster is too old for
-   * this client, and so does every change; see {@link OldClusters}. A router shares the greeting of
-   * the one from which it was made.
+   * this client, and so does every change; see {@link OldClusters}.
    */
   public CompletableFuture<Greeting> greeting() {
-    MasterRouter owner = parent;
-    if (owner != null) {
-      return owner.greeting();
-    }
     CompletableFuture<Greeting> asked;
     synchronized (this) {
       if (greeting != null && !greeting.isCompletedExceptionally()) {
@@ -244,19 +238,8 @@ public final class MasterRouter {
     return poll("the cluster", 0, this::greet)
         .thenApply(told -> {
           checkCluster(told.clusterId());
-          standing.featureLevel = told.featureLevel();
           return told;
         });
-  }
-
-  /** Whether the cluster had this feature at the last greeting. It asks no master. */
-  public boolean knows(Feature feature) {
-    return standing.featureLevel.has(feature);
-  }
-
-  /** Grows whenever this client, or one of its writers, begins a change. */
-  public long changesBegun() {
-    return standing.changesBegun.get();
   }
 
   /** Refuses any other cluster. By default, the client belongs to the first that answers. */
@@ -512,7 +495,6 @@ public final class MasterRouter {
       BiFunction<MasterApi, RequestId, CompletableFuture<T>> change,
       CompletableFuture<T> result,
       boolean greetAnew) {
-    standing.changesBegun.incrementAndGet();
     CompletableFuture<Greeting> greeted = greeting();
     Futures.onDone(
         greeted,
@@ -617,10 +599,7 @@ public final class MasterRouter {
 
   @SuppressWarnings("ReferenceEquality") // Keeps a newer greeting.
   private synchronized void forget(CompletableFuture<Greeting> old) {
-    MasterRouter owner = parent;
-    if (owner != null) {
-      owner.forget(old);
-    } else if (greeting == old) {
+    if (greeting == old) {
       greeting = null;
     }
   }

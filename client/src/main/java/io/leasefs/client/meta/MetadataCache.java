@@ -360,8 +360,9 @@ public final class MetadataCache {
           // A listing would not bring the chunks that a known entry has always lacked.
           Entry known = session.get(path.text());
           if (session.put(asked, path, reply, maxChunks > 0)
+              && reply.found().isPresent()
               && (known == null || known.located())) {
-            session.countLookup(path, reply.found().isPresent());
+            session.countLookup(path);
           }
           return reply.found();
         });

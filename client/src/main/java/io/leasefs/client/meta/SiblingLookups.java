@@ -8,9 +8,7 @@ import java.util.Optional;
 /**
  * Decides when a listing should replace the single lookups of one directory's entries. A small
  * directory is listed whole. A large one is listed a page ahead of a program that looks up its
- * entries in order, as {@code ls -l} does on a mount. Only a whole listing shows that a name is
- * missing, so enough missing names have any directory listed that fits the cache, one page for each
- * further lookup. Guarded by its session.
+ * entries in order, as {@code ls -l} does on a mount. Guarded by its session.
  */
 final class SiblingLookups {
   /** The entries to list. */
@@ -31,22 +29,15 @@ final class SiblingLookups {
   private static final int PAGE_GROWTH = 4;
 
   private int lookups;
-  private int missing;
-
-  /** The pages that may still be listed because of missing names. */
-  private int pagesLeft;
-
   private int ascending;
   private int pageEntries = FIRST_PAGE_ENTRIES;
 
   /** The last name that was fetched, on its own or in a page. */
   private String lastName = "";
 
-  /** Counts a name that was looked up on its own. */
-  void count(String name, boolean exists) {
-    if (!exists) {
-      missing++;
-    } else if (!name.equals(lastName)) {
+  /** Counts an entry that was fetched on its own. */
+  void count(String name) {
+    if (!name.equals(lastName)) {
       lookups++;
       ascending = name.compareTo(lastName) > 0 ? ascending + 1 : 0;
       pageEntries = FIRST_PAGE_ENTRIES;
@@ -59,19 +50,9 @@ final class SiblingLookups {
    *
    * @param capacity the number of paths that the cache keeps
    */
-  Optional<Page> claim(FileStatus directory, String name, CachedListing known, int capacity) {
-    int enough = 2 + directory.chunkCount() / ENTRIES_PER_LOOKUP;
-    if (missing >= enough && directory.chunkCount() <= capacity / 2) {
-      missing = 0;
-      pagesLeft = 1 + directory.chunkCount() / WHOLE.limit();
-    }
-    Optional<String> rest = known.continuesAfter();
-    if (pagesLeft > 0 && rest.isPresent()) {
-      pagesLeft--;
-      return Optional.of(new Page(rest.get(), WHOLE.limit()));
-    }
+  Optional<Page> claim(FileStatus directory, String name, int capacity) {
     if (directory.chunkCount() <= Math.min(WHOLE.limit(), capacity / 2)) {
-      if (lookups < enough) {
+      if (lookups < 2 + directory.chunkCount() / ENTRIES_PER_LOOKUP) {
         return Optional.empty();
       }
       lookups = 0;

@@ -3,7 +3,6 @@ package io.leasefs.client.nio;
 import static com.google.common.base.Preconditions.checkArgument;
 
 import io.leasefs.client.LeaseFs;
-import io.leasefs.common.model.FileStatus;
 import java.io.IOError;
 import java.io.IOException;
 import java.net.URI;
@@ -19,7 +18,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,9 +28,6 @@ final class ClusterPath implements Path {
 
   /** None is empty, so the root and the empty path have no names. */
   private final List<String> names;
-
-  /** See {@link ClusterDirectoryStream}. It is null by the time that a program gets this path. */
-  private @Nullable FileStatus listed;
 
   private ClusterPath(ClusterFileSystem fileSystem, boolean absolute, List<String> names) {
     this.fileSystem = fileSystem;
@@ -57,16 +52,6 @@ final class ClusterPath implements Path {
 
   List<String> names() {
     return names;
-  }
-
-  void listedAs(FileStatus status) {
-    listed = status;
-  }
-
-  Optional<FileStatus> takeListed() {
-    Optional<FileStatus> status = Optional.ofNullable(listed);
-    listed = null;
-    return status;
   }
 
   LeaseFs client() {

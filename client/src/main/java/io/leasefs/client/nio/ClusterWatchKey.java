@@ -8,7 +8,6 @@ import static java.nio.file.StandardWatchEventKinds.OVERFLOW;
 import io.leasefs.client.ChangeFeed;
 import io.leasefs.client.nio.ClusterWatchService.Watched;
 import io.leasefs.common.api.FileChange;
-import io.leasefs.common.api.Following;
 import io.leasefs.common.error.Causes;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -81,7 +80,7 @@ final class ClusterWatchKey implements WatchKey {
       deliver(changes);
       ask();
     } else if (Causes.unwrap(failure) instanceof LeaseFsException known
-        && Following.outlasts(known)) {
+        && known.code().isTransient()) {
       AFTER_A_PAUSE.execute(this::ask);
     } else {
       invalidate();

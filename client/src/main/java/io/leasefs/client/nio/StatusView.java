@@ -23,8 +23,7 @@ record StatusView(String name, ClusterPath path, boolean followsLinks)
     implements PosixFileAttributeView {
   @Override
   public PosixFileAttributes readAttributes() throws IOException {
-    Optional<FileStatus> listed = path.takeListed().filter(it -> !followsLinks || !it.isSymlink());
-    FileStatus status = listed.isPresent() ? listed.get() : status();
+    FileStatus status = status();
     // Callers take the size for exact, so a lower bound must not be reported.
     FileStatus exact = Failures.call(path, () -> path.client().withFlushedLength(status));
     return new StatusAttributes(path.getFileSystem().authority(), exact);

@@ -55,21 +55,13 @@ public final class ReaderFactory {
   public AsyncReader open(String path, ReadMode mode, @Nullable MetadataCache cache) {
     masters.beforeRequest();
     return Waits.join(
-        AsyncReader.open(FilePath.parse(path), source(mode, timeoutNanos, cache, locations), mode));
+        AsyncReader.open(FilePath.parse(path), source(mode, timeoutNanos, cache), mode));
   }
 
   /** Returns a reader that starts with a new layout. */
   public AsyncReader byId(FileId file, FilePath path) {
     locations.forget(file);
     return new AsyncReader(file, path, source(currentMode(), timeoutNanos), currentMode());
-  }
-
-  /** Returns a reader that starts with this layout, which it shares with no other reader. */
-  public AsyncReader byLayout(FileLayout layout) {
-    AsyncReader.Source own = source(defaultMode, timeoutNanos, null, new LocationCache(1));
-    AsyncReader reader = new AsyncReader(layout.file(), layout.status().path(), own, defaultMode);
-    own.cache().put(layout, 0, edges.clock().nanos());
-    return reader;
   }
 
   /** Returns a reader that asks the master for the layout in every call. */
@@ -117,16 +109,16 @@ public final class ReaderFactory {
   }
 
   private AsyncReader.Source source(ReadMode mode, long timeoutNanos) {
-    return source(mode, timeoutNanos, metadata(mode), locations);
+    return source(mode, timeoutNanos, metadata(mode));
   }
 
   private AsyncReader.Source source(
-      ReadMode mode, long timeoutNanos, @Nullable MetadataCache cache, LocationCache layouts) {
+      ReadMode mode, long timeoutNanos, @Nullable MetadataCache cache) {
     long cachedNanos = mode == ReadMode.STRICT ? 0 : masters.greeting().leaseTtlNanos();
     return new AsyncReader.Source(
         edges,
         masters.router(),
-        layouts,
+        locations,
         chunkReads,
         RetryPolicy.DEFAULT,
         cachedNanos,

@@ -550,9 +550,11 @@ public final class StreamWriter implements AutoCloseable {
   private void closeOnce(Optional<Publication> publication) {
     closed = true;
     openWriters.remove(this);
-    int maxSmallBytes = smallFiles.maxFileBytes();
-    recent.closed(failure == null ? written : 0, maxSmallBytes);
-    if (mayBeSmall && failure == null && written <= maxSmallBytes && closeSmall(publication)) {
+    recent.closed(failure == null ? written : 0);
+    if (mayBeSmall
+        && failure == null
+        && written <= SmallFiles.MAX_FILE_BYTES
+        && closeSmall(publication)) {
       return;
     }
     if (failure == null && current != null) {

@@ -85,7 +85,7 @@ final class FakeMaster {
   }
 
   VersionSource source(FilePath path) {
-    return new VersionSource(path, this::versions, this::changes, () -> true);
+    return new VersionSource(path, this::versions, this::changes);
   }
 
   /** Runs commands that are separated by semicolons. Each acts like its namesake on a mount. */

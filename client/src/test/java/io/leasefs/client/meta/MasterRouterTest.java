@@ -10,7 +10,6 @@ import io.leasefs.client.fake.FakeNetwork;
 import io.leasefs.client.fake.Layouts;
 import io.leasefs.client.fake.VirtualTime;
 import io.leasefs.client.retry.RetryPolicy;
-import io.leasefs.client.write.overwrite.AsyncEditor;
 import io.leasefs.common.api.ClientDescription;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.error.ErrorCode;
@@ -88,16 +87,6 @@ class MasterRouterTest {
         RequestId id, FilePath path, boolean parents, int mode) {
       ids.add(id);
       return answer();
-    }
-
-    /** Loses the first answer, and then knows neither the client nor the file. */
-    @Override
-    public CompletableFuture<OpenFile> openForWrite(RequestId id, FilePath path, long token) {
-      ids.add(id);
-      ErrorCode refusal =
-          id.newestForgetting() < forgetting ? ErrorCode.UNKNOWN_SESSION : ErrorCode.NOT_FOUND;
-      return CompletableFuture.failedFuture(
-          MasterRouterTest.failure(ids.size() == 1 ? ErrorCode.OUTCOME_UNKNOWN : refusal));
     }
   }
 
@@ -305,23 +294,6 @@ class MasterRouterTest {
     first.failures.add(failure(ErrorCode.UNKNOWN_SESSION));
     assertThat(mkdir()).isCompletedExceptionally();
     assertThat(greetings).as("no more than once a request").isEqualTo(3);
-  }
-
-  @Test
-  void editorsShareOneGreetingAndRenewItEvenAfterALostAnswer() {
-    assertThat(router.greeting()).isCompleted();
-    forgetting = 9;
-    ClientEdges edges = new ClientEdges(time, time, () -> 0, network);
-
-    for (int i = 0; i < 3; i++) {
-      CompletableFuture<ErrorCode> refusal =
-          AsyncEditor.open(edges, router.forSpareClient(), Layouts.PATH, 0, SECOND)
-              .handle((opened, thrown) -> Futures.failureOf(thrown).code());
-      assertThat(time.runUntil(refusal::isDone, 5 * SECOND)).isTrue();
-      assertThat(refusal).isCompletedWithValue(ErrorCode.NOT_FOUND);
-    }
-
-    assertThat(greetings).isEqualTo(2);
   }
 
   @Test

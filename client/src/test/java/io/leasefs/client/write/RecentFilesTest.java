@@ -7,14 +7,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class RecentFilesTest {
-  private static final int SMALL = SmallFiles.MAX_PUT_BYTES;
-
   private final RecentFiles recent = new RecentFiles();
 
   @BeforeEach
   void closeLargeFiles() {
     for (int i = 0; i < 10; i++) {
-      recent.closed(SMALL + 1, SMALL);
+      recent.closed(SmallFiles.MAX_FILE_BYTES + 1);
     }
   }
 
@@ -22,14 +20,14 @@ class RecentFilesTest {
   void eachLargeFileAllowsOnePrediction() {
     assertThat(recent.predictLarge()).isTrue();
     assertThat(recent.predictLarge()).isFalse();
-    recent.closed(2 << 20, SMALL);
+    recent.closed(1 << 20);
     assertThat(recent.predictLarge()).isTrue();
   }
 
   @Test
   void aSmallFileEndsTheRun() {
-    recent.closed(SMALL, SMALL);
-    recent.closed(2 << 20, SMALL);
+    recent.closed(SmallFiles.MAX_FILE_BYTES);
+    recent.closed(1 << 20);
     assertThat(recent.predictLarge()).isFalse();
   }
 }

@@ -3,9 +3,6 @@ package io.leasefs.cluster.loopback;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasefs.client.InternalAccess;
-import io.leasefs.client.LeaseFs;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.master.MasterMain;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
@@ -13,8 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -79,15 +74,7 @@ class BackupTest {
         assertThatThrownBy(() -> MasterMain.within(restore)).hasMessageContaining("is corrupt");
       }
       Files.write(backup, intact);
-      try (var _ = MasterMain.within(restore);
-          LeaseFs fs = cluster.connect()) {
-        // Hadoop lists a job's input in this way.
-        assertThat(
-                InternalAccess.lookups(fs)
-                    .startLocatedListing(
-                        FilePath.ROOT, new ConcurrentHashMap<>(), Assertions::fail))
-            .toIterable()
-            .anyMatch(entry -> entry.path().name().equals("before"));
+      try (var _ = MasterMain.within(restore)) {
         while (shell.run("masters", "raise-generation", "--yes").exit() != 0) {
           Thread.sleep(100);
         }

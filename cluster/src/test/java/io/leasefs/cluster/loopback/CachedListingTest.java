@@ -101,25 +101,6 @@ class CachedListingTest {
   }
 
   @Test
-  void lookingForMissingNamesFetchesTheListing() {
-    fill("/include");
-    try (LeaseFs reader = caching(100)) {
-      lookForMissingNames(reader, "/include", 0, 200);
-      assertThat(calls).containsExactly("cacheLookup", "cacheLookup", "cacheLookup", "cacheList");
-
-      writer.mkdir("/include/missing100");
-      assertThat(reader.exists("/include/missing100")).isTrue();
-    }
-  }
-
-  private static void lookForMissingNames(LeaseFs reader, String directory, int from, int to) {
-    assertThat(reader.exists(directory)).isTrue();
-    for (int i = from; i < to; i++) {
-      assertThat(reader.exists(directory + "/missing" + i)).isFalse();
-    }
-  }
-
-  @Test
   void aDirectoryThatWouldFloodTheCacheIsNotLeased() {
     fill("/large");
     try (LeaseFs reader = caching(FILES)) {
@@ -148,18 +129,6 @@ class CachedListingTest {
 
     walk(IntStream.range(0, 100).mapToObj(i -> files.get(30 * i)).toList());
     assertThat(listed).as("entries fetched for a walk that skips most").hasValueLessThan(250);
-
-    calls.clear();
-    try (LeaseFs small = caching(1_024)) {
-      lookForMissingNames(small, "/huge", 100, 200);
-    }
-    try (LeaseFs large = caching(10_000)) {
-      lookForMissingNames(large, "/huge", 0, 40);
-      assertThat(calls).as("too small a cache, or too few names").doesNotContain("cacheList");
-      calls.clear();
-      lookForMissingNames(large, "/huge", 40, 2_000);
-      assertThat(calls).as("requests for many missing names").hasSizeLessThan(20);
-    }
   }
 
   /** Looks up each file after its directory, as a mount does. */

@@ -6,12 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Sets;
 import com.google.common.primitives.Bytes;
 import com.google.gson.JsonElement;
-import io.leasefs.cli.Cli;
 import io.leasefs.client.FencedLock;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
-import java.io.ByteArrayOutputStream;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -123,29 +120,6 @@ class ChangesAfterBackupTest {
     assertContent("/truncated", Arrays.copyOf(LARGE, 1000));
     shell.run("rm", "--skip-trash", "--yes", "/deleted", "/rewritten").mustBe(0);
     shell.run("--timeout", "60s", "wait", "--for", "healthy").mustBe(0);
-  }
-
-  @Test
-  void followerWaitsUntilTheRestoreIsCompleted() throws Exception {
-    String backup = local.resolve("backup").toString();
-    shell.run("masters", "backup", backup).mustBe(0);
-    ByteArrayOutputStream printed = new ByteArrayOutputStream();
-    Cli cli = shell.cli(InputStream.nullInputStream(), printed, printed);
-    Thread follower =
-        Thread.ofPlatform().start(() -> cli.run("changes", "/", "-f", "--since=scan"));
-    try {
-      await(() -> printed.size() > 0);
-      cluster.stopMaster();
-      Files.move(cluster.masterFolder(), cluster.folder("lost"));
-      cluster.startMaster("--restore", backup);
-      await(() -> printed.toString(UTF_8).contains("restored from a backup"));
-      shell.run("masters", "raise-generation", "--yes").mustBe(0);
-      await(() -> !follower.isAlive() || printed.toString(UTF_8).split("rescan", -1).length > 2);
-      assertThat(follower.isAlive()).as("%s", printed).isTrue();
-    } finally {
-      follower.interrupt();
-      follower.join();
-    }
   }
 
   private void assertContent(String path, byte[] expected) {

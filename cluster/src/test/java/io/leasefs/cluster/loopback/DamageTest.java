@@ -61,15 +61,6 @@ class DamageTest {
     return bytes;
   }
 
-  /** Appends, because a new small file is stored in one piece, which leaves no journal. */
-  private void writeWithJournal(String path, byte[] content) {
-    shell.run("touch", path).mustBe(0);
-    try (var client = cluster.client();
-        var writer = client.append(path)) {
-      writer.write(content);
-    }
-  }
-
   /** The servers that hold the file's only chunk. */
   private List<String> holders(String path) {
     return shell
@@ -171,7 +162,7 @@ class DamageTest {
     cluster = InProcessCluster.start(3);
     shell = cluster.shell();
     byte[] content = noise(600_000);
-    writeWithJournal("/file", content);
+    shell.pipe(content, "put", "-", "/file").mustBe(0);
     List<String> holders = holders("/file");
     flip(only(holders.get(0), ".data"), 10);
     flip(only(holders.get(1), ".data"), 200_000);
@@ -309,7 +300,7 @@ class DamageTest {
   @Test
   void damagedJournalKeepsItsServerInServiceAndItsCopyIsReplaced() throws Exception {
     byte[] content = noise(300_000);
-    writeWithJournal("/file", content);
+    shell.pipe(content, "put", "-", "/file").mustBe(0);
     String holder = holders("/file").get(0);
     cluster.stopChunkServer(holder);
     Path journal = only(holder, ".journal");
@@ -324,7 +315,7 @@ class DamageTest {
   @Test
   void copyWhoseJournalIsEmptyIsReportedDeletedAndReplaced() throws Exception {
     byte[] content = noise(300_000);
-    writeWithJournal("/file", content);
+    shell.pipe(content, "put", "-", "/file").mustBe(0);
     String holder = holders("/file").get(0);
     cluster.stopChunkServer(holder);
     Path journal = only(holder, ".journal");

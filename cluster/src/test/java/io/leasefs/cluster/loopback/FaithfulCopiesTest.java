@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsChannel;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SpecialFile;
 import io.leasefs.common.model.Xattrs;
 import java.io.ByteArrayOutputStream;
@@ -236,141 +235,18 @@ class FaithfulCopiesTest {
   void theChecksNeedNoLookupForEachFile() throws Exception {
     int count = 40;
     bash("mkdir t; for i in $(seq %d); do echo $i >t/$i; done".formatted(count));
-    double before = calls("Stat");
+    double before = stats();
 
     ok("sync t /many");
     ok("sync t /many");
     ok("sync --remote /many /many2");
     ok("get -r /many back");
 
-    assertThat(calls("Stat") - before).isBetween(1.0, count - 1.0);
+    assertThat(stats() - before).isBetween(1.0, count - 1.0);
   }
 
-  @Test
-  void smallFilesAreReadWithoutALookupForEach() throws Exception {
-    bash("mkdir -p t/a t/b; for i in $(seq 100); do echo a$i >t/a/$i; echo b$i >t/b/$i; done");
-    bash("touch t/a/empty t/b/empty; chmod 644 t/*/empty");
-    ok("put -r t /read");
-    String sums = bash("cd t; LC_ALL=C; md5sum */*").replace("  ", "  /read/");
-    String all = bash("cd t; LC_ALL=C; cat */*");
-
-    assertThat(withFewLookups("md5sum --glob /read/*/*").out()).isEqualTo(sums);
-    assertThat(withFewLookups("cat --glob /read/*/*").out()).isEqualTo(all);
-    assertThat(withFewLookups("checksum --glob /read/*/*").out())
-        .contains(ok("checksum /read/b/7").out().substring(0, 8));
-    withFewLookups("get -r /read back");
-    bash("diff -r t back");
-    withFewLookups("cp -r /read /read-copy");
-    withFewLookups("sync -c -n --remote /read /read-copy");
-    withFewLookups("sync -c -n t /read-copy");
-
-    bash("echo c50 >t/b/50");
-    assertThat(run("sync -c -n t /read").mustBe(1).out()).isEqualTo("copy /read/b/50\n");
-  }
-
-  /** The command takes no cache leases, for which other clients' writes would have to wait. */
-  private CommandLineRun withFewLookups(String line) {
-    String lookups = "Stat|List|Layout|Cache.*";
-    double before = calls(lookups);
-    double sessions = calls("OpenCacheSession");
-    CommandLineRun result = ok(line);
-    assertThat(calls(lookups) - before).as(line).isBetween(1.0, 20.0);
-    assertThat(calls("OpenCacheSession")).as(line).isEqualTo(sessions);
-    return result;
-  }
-
-  @Test
-  void listedFilesAreReadWithWhatTheirWritersHaveFlushed() {
-    for (String name : new String[] {"a", "b", "c"}) {
-      pipe(name.getBytes(UTF_8), "/flushed/" + name);
-    }
-    try (FileWriter log = files.append("/flushed/c")) {
-      log.write(UTF_8.encode("+"));
-      log.flush();
-
-      assertThat(ok("cat /flushed/a /flushed/b /flushed/c").out()).isEqualTo("abc+");
-    }
-  }
-
-  @Test
-  void aFileThatIsRewrittenAfterItsListingIsNotCutToItsListedLength() {
-    for (String name : new String[] {"a", "b", "c"}) {
-      pipe(name.getBytes(UTF_8), "/rewritten/" + name);
-    }
-    var printed = new ByteArrayOutputStream();
-    OutputStream out =
-        new OutputStream() {
-          @Override
-          public void write(int b) throws IOException {
-            printed.write(b);
-            if (b == 'b') {
-              try (LeaseFsChannel writer = files.newByteChannel("/rewritten/c")) {
-                writer.write(UTF_8.encode("new"));
-              }
-            }
-          }
-        };
-
-    int exit =
-        cluster
-            .shell()
-            .cli(InputStream.nullInputStream(), out, OutputStream.nullOutputStream())
-            .run("cat", "/rewritten/a", "/rewritten/b", "/rewritten/c");
-
-    assertThat(exit).isZero();
-    assertThat(printed.toString(UTF_8)).isIn("abnew", "abc");
-  }
-
-  @Test
-  void ownersDirectoriesAndDeletionsTravelInBatches() throws Exception {
-    int count = 200;
-    bash("mkdir t e; mkdir e/kept; for i in $(seq %d); do echo $i >t/$i; done".formatted(count));
-    bash("mkdir d; cd d; mkdir $(seq %d)".formatted(count));
-    ok("put -r t /owned");
-    ok("chown -R alice:staff /owned");
-    ok("setfacl -m u:eve:r /owned/7");
-
-    withFewCalls("cp -a /owned /owned-copy", count);
-    assertThat(ok("getfacl -R /owned-copy").out().replace("owned-copy", "owned"))
-        .isEqualTo(ok("getfacl -R /owned").out());
-    ok("sync -a -c -n --remote /owned /owned-copy");
-
-    withFewCalls("put -r d /directories", count);
-    assertThat(ok("sync -v d /directories").out()).isEmpty();
-
-    withFewCalls("sync --delete e /owned-copy", count);
-    assertThat(files.entries("/owned-copy"))
-        .extracting(one -> one.path().name())
-        .containsExactly("kept");
-    assertThat(files.restore("/owned-copy/7").owner()).isEqualTo("alice");
-  }
-
-  private void withFewCalls(String line, int entries) {
-    String methods = "Stat|Layout|WriteFiles|Mkdir|Delete|Set.*|ChangePath";
-    double before = calls(methods);
-    ok(line);
-    assertThat(calls(methods) - before).as(line).isBetween(1.0, entries - 1.0);
-  }
-
-  @Test
-  void aRefusedCopyWithAnOwnerLeavesNoHiddenFile() {
-    pipe(new byte[1], "/refused/from");
-    pipe(new byte[2], "/refused/to");
-    ok("chown alice /refused/from");
-    ok("quota set --files 10 /refused");
-    var before = files.quota("/refused");
-
-    assertThat(run("cp -p /refused/from /refused/to").mustBe(4).err())
-        .contains("/refused/to")
-        .doesNotContain(FilePath.HIDDEN_PREFIX);
-
-    assertThat(files.stat("/refused/to").lengthBytes()).isEqualTo(2);
-    assertThat(files.quota("/refused")).isEqualTo(before);
-  }
-
-  private static double calls(String methods) {
-    return cluster.masterMetrics().get("leasefs.rpc.calls").meters().stream()
-        .filter(meter -> String.valueOf(meter.getId().getTag("method")).matches(methods))
+  private static double stats() {
+    return cluster.masterMetrics().get("leasefs.rpc.calls").tag("method", "Stat").meters().stream()
         .mapToDouble(meter -> meter.measure().iterator().next().getValue())
         .sum();
   }

@@ -81,7 +81,7 @@ class FileDetailsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 100, 300_000, 1_100_000})
+  @ValueSource(ints = {0, 100, 300_000})
   void putPublishesAttributesAndChecksItsCondition(int length) {
     String path = "/put-" + length;
     FileStatus first = put(path, length, PublishOptions.NONE.withXattrs(TAG));

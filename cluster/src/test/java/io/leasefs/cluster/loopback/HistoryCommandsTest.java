@@ -350,53 +350,6 @@ class HistoryCommandsTest {
   }
 
   @Test
-  void aHardLinkDoesNotOpenAPrivateFileBeforeTheUpgradeIsFinalized() throws Exception {
-    try (InProcessCluster old =
-            InProcessCluster.start(1, "--replication", "1", "--initial-feature-level", "4");
-        LeaseFs files = old.client()) {
-      Shell shell = old.shell();
-      shell.run("mkdir", "-p", "/p/d/a").mustBe(0);
-      shell.pipe("secret".getBytes(UTF_8), "put", "-", "/p/d/a/f").mustBe(0);
-      files.createLink("/p/d/g", "/p/d/a/f");
-      shell.run("chmod", "700", "/p", "/p/d/a").mustBe(0);
-      files.snapshots().create("/p", "s");
-      files.delete("/p/d/g");
-      files.setMode("/p", 0755);
-
-      String err = shell.run("restore", "/p/d", "--id", "s").err();
-      assertThat(files.stat("/p/d/g").mode()).isEqualTo(0600);
-      assertThat(err).contains("/p/d/g: is a separate file");
-      shell.run("restore", "/p", "--id", "s", "--to", "/copy").mustBe(0);
-      assertThat(files.stat("/copy/d/g").id()).isEqualTo(files.stat("/copy/d/a/f").id());
-    }
-  }
-
-  @Test
-  void aRenameBackDoesNotOpenAPrivateFile() {
-    List<String> opened = List.of("/back/d/opened", "/back/outside");
-    opened.forEach(directory -> put(directory + "/f", "secret"));
-    put("/back/d/public", "public");
-    run("mkdir /back/d/safe").mustBe(0);
-    run("chmod 700 /back/d/opened /back/outside /back/d/safe").mustBe(0);
-    Instant then = tick();
-    run("mv /back/d/opened/f /back/d/safe/a").mustBe(0);
-    run("mv /back/outside/f /back/d/safe/b").mustBe(0);
-    run("mv /back/d/public /back/d/safe/c").mustBe(0);
-    opened.forEach(directory -> fs.setMode(directory, 0755));
-
-    fs.createLink("/back/link", "/back/d/safe/a");
-    run("restore /back/d --at " + then).mustFail(2, "more users might reach this hard link");
-    fs.delete("/back/link", false, true);
-
-    String err = run("restore /back/d --at " + then).mustBe(1).err();
-    for (String directory : opened) {
-      assertThat(fs.stat(directory + "/f").mode()).as(directory).isEqualTo(0600);
-      assertThat(err).contains(directory + "/f: is 0600");
-    }
-    assertThat(fs.stat("/back/d/public").mode()).isEqualTo(0644);
-  }
-
-  @Test
   void aPublicNameOfAFileInAPrivateDirectoryComesBackAsALink() {
     put("/public/a/f", "shared");
     fs.createLink("/public/b", "/public/a/f");

@@ -177,8 +177,7 @@ class MountAccessTest {
     try (KernelStandIn plain = new KernelStandIn(cluster, false, "/", owner)) {
       assertThat(plain.fs.lookUp(ROOT, name).mode()).isEqualTo(Stat.REGULAR | 0600);
       assertThat(plain.fs.listXattrs(inode, AS_ROOT)).isEmpty();
-      assertThat(plain.errno(() -> plain.fs.getXattr(inode, ACCESS))).isEqualTo(Errno.EOPNOTSUPP);
-      assertThat(plain.fs.showsAcls()).isFalse();
+      assertThat(plain.errno(() -> plain.fs.getXattr(inode, ACCESS))).isEqualTo(Errno.ENODATA);
       assertThat(plain.errno(() -> plain.fs.setXattr(inode, ACCESS, value, XattrMode.ANY)))
           .isEqualTo(Errno.EOPNOTSUPP);
     }

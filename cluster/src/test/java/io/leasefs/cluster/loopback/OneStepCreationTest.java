@@ -192,7 +192,7 @@ class OneStepCreationTest {
     run("cp", "-a", "-f", "--reflink=" + reflink, at("from/."), at("to"));
 
     assertCopied();
-    assertThat(client.restore(deleted("to/large")).lengthBytes()).isEqualTo(1_100_000);
+    assertThat(client.restore(deleted("to/large")).lengthBytes()).isEqualTo(300_000);
   }
 
   @Test
@@ -274,7 +274,7 @@ class OneStepCreationTest {
   private void makeSources() {
     client.mkdirs(at("from/directory"));
     client.createSymlink(at("from/link"), "small");
-    Map.of("empty", 0, "small", 10, "large", 1_100_000)
+    Map.of("empty", 0, "small", 10, "large", 300_000)
         .forEach((name, bytes) -> {
           CreateOptions options = CreateOptions.DEFAULT.withMode(0440);
           try (FileWriter file = client.create(at("from/" + name), options)) {

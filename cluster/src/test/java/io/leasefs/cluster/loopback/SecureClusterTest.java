@@ -9,10 +9,8 @@ import io.leasefs.client.CacheOptions;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
-import io.leasefs.client.InternalAccess;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.edge.RemoteNetwork;
-import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.config.Credentials;
@@ -137,34 +135,6 @@ class SecureClusterTest {
             "rm /home/b/large",
             "chown guest /home")) {
       as(other, line).mustFail(5, "permission denied");
-    }
-  }
-
-  @Test
-  void readingManyFilesNeedsThePermissionsOfEachAndNoOthers() throws IOException {
-    Credentials user = cluster.authority().issue(new Identity("scanner", Role.USER));
-    Files.createDirectory(home.resolve("many"));
-    for (String name : List.of("a", "b", "c", "d", "empty")) {
-      Files.writeString(home.resolve("many/" + name), name.equals("empty") ? "" : name);
-    }
-    as(admin, "put -r many /many").mustBe(0);
-    as(admin, "chmod -R a+rX /many").mustBe(0);
-    as(admin, "chmod 600 /many/c /many/empty").mustBe(0);
-
-    try (LeaseFs client = LeaseFs.connect(cluster.clientConfig().withCredentials(user))) {
-      var none = Caching.Session.none(client.client());
-      assertThat(
-              InternalAccess.masters(client)
-                  .ask("list", "/many", (master, path) -> master.cacheList(none, path, "", 10))
-                  .entries())
-          .extracting(entry -> entry.readToken().isPresent())
-          .containsExactly(true, true, false, true, false);
-    }
-    for (String mode : List.of("755", "711")) {
-      as(admin, "chmod " + mode + " /many").mustBe(0);
-      CommandLineRun cat = as(user, "cat /many/a /many/b /many/c /many/d /many/empty").mustBe(1);
-      assertThat(cat.out()).isEqualTo("abd");
-      assertThat(cat.err()).contains("/many/c", "/many/empty");
     }
   }
 

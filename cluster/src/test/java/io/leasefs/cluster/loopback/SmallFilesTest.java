@@ -60,7 +60,8 @@ class SmallFilesTest {
 
   @Test
   void filesOnBothSidesOfTheLimitReadBack() throws IOException {
-    for (int length : List.of(1, 65_537, BulkWriter.MAX_FILE_BYTES + 1, 1 << 20, (1 << 20) + 1)) {
+    for (int length :
+        List.of(1, 65_537, BulkWriter.MAX_FILE_BYTES, BulkWriter.MAX_FILE_BYTES + 1)) {
       FileWriter writer =
           files.create("/size-" + length, OPTIONS.withDurability(Durability.SYNCED));
       writer.write(bytes(length));
@@ -160,7 +161,7 @@ class SmallFilesTest {
       var puts =
           List.of(
               bulk.put("relative", one, OPTIONS),
-              bulk.put("/bad/large", ByteBuffer.allocate(bulk.maxFileBytes() + 1), OPTIONS),
+              bulk.put("/bad/large", ByteBuffer.allocate(BulkWriter.MAX_FILE_BYTES + 1), OPTIONS),
               bulk.put("/bad/replicas", one, OPTIONS.withReplication(17)),
               bulk.put("/bad/directory", one, OPTIONS, true, Optional.empty()),
               bulk.put("/bad/no/parent", one, CreateOptions.DEFAULT),

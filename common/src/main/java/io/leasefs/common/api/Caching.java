@@ -56,13 +56,6 @@ public final class Caching {
       boolean cooperative,
       boolean knowsAcls) {
 
-    /** Stands in for a session in a listing that wants locations, but no leases. */
-    @Internal
-    public static Session none(ClientId client) {
-      return new Session(
-          new SessionId(0), client, 0, 0, /* cooperative= */ false, /* knowsAcls= */ false);
-    }
-
     /** Whether the holder of a delegation knows what this entry passes on to new ones. */
     @Internal
     public boolean understands(FileStatus entry) {
@@ -107,16 +100,13 @@ public final class Caching {
    *     the conditions say.
    * @param revocations the session's count at the time; a later one may have overtaken this reply
    * @param readToken in secure mode, for the first chunk of {@code found}
-   * @param rewritable whether the master accepts a {@link Delegating.Rewrite} of this file. It is
-   *     no condition, because clients of release 0.7 refuse conditions that they do not know.
    */
   public record Lookup(
       Optional<FileLayout> found,
       boolean leased,
       long revocations,
       List<Delegating.Condition> conditions,
-      Optional<ChunkTokens.Token> readToken,
-      boolean rewritable) {
+      Optional<ChunkTokens.Token> readToken) {
     public Lookup {
       conditions = List.copyOf(conditions);
     }
@@ -126,7 +116,7 @@ public final class Caching {
         boolean leased,
         long revocations,
         List<Delegating.Condition> conditions) {
-      this(found, leased, revocations, conditions, Optional.empty(), /* rewritable= */ false);
+      this(found, leased, revocations, conditions, Optional.empty());
     }
 
     public Lookup(Optional<FileLayout> found, boolean leased, long revocations) {
@@ -134,7 +124,7 @@ public final class Caching {
     }
 
     public Lookup with(Optional<FileLayout> layout, Optional<ChunkTokens.Token> token) {
-      return new Lookup(layout, leased, revocations, conditions, token, rewritable);
+      return new Lookup(layout, leased, revocations, conditions, token);
     }
   }
 
@@ -142,8 +132,7 @@ public final class Caching {
    * One page of a directory. The directory's lease covers the names of its entries. An entry that
    * is not leased may be out of date, except for its name, id and type.
    *
-   * @param entries a file has its chunk if it has only one, and the caller may read it. Without a
-   *     session, it may have more.
+   * @param entries a file has its chunk if it has only one, and the caller may read it
    */
   public record Listing(Lookup directory, List<Lookup> entries) {
     /** The most entries in one page. */

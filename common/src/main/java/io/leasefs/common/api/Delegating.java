@@ -110,8 +110,7 @@ public final class Delegating {
   public record NewInode(FileId id, String owner, String group, long changedMillis) {}
 
   /**
-   * Replaces the content of a small file that the same session has created, or that a lookup has
-   * shown as {@linkplain Caching.Lookup#rewritable rewritable}. Only in a step.
+   * Replaces the content of a small file that the same session has created. Only in a step.
    *
    * @param keepFormer whether the former content goes to the trash, as after a truncation to zero
    */

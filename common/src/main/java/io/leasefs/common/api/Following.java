@@ -1,7 +1,6 @@
 package io.leasefs.common.api;
 
 import com.google.common.base.Splitter;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import java.nio.charset.StandardCharsets;
@@ -22,11 +21,6 @@ public final class Following {
   public static final long MAX_WAIT_NANOS = 10_000_000_000L;
 
   private Following() {}
-
-  /** Whether a follower asks again. A master is read-only only until its restore is completed. */
-  public static boolean outlasts(LeaseFsException failure) {
-    return failure.code().isTransient() || failure.code() == ErrorCode.LOG_SHORT;
-  }
 
   /** What a request asks for. */
   @Internal

@@ -405,10 +405,7 @@ public interface MasterApi extends LockApi, MirrorApi, SnapshotApi {
   CompletableFuture<Caching.Lookup> cacheLookup(
       Caching.Session session, FilePath path, int maxChunks);
 
-  /**
-   * Lists the entries of a directory that follow a name, under cache leases where possible. With
-   * {@link Caching.Session#none}, they have no leases, but come with their tokens for reading.
-   */
+  /** Lists the entries of a directory that follow a name, under cache leases where possible. */
   CompletableFuture<Caching.Listing> cacheList(
       Caching.Session session, FilePath directory, String after, int limit);
 

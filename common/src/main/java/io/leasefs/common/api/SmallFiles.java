@@ -44,7 +44,7 @@ import java.util.Set;
  * <p>A replica that is not committed when its reservation ends is garbage.
  */
 public final class SmallFiles {
-  /** The largest file that is written this way without {@link Feature#LARGE_PUTS}. */
+  /** The largest file that is written this way. */
   public static final int MAX_FILE_BYTES = 256 << 10;
 
   /** The most chunks, changes or released reservations in one request. */
@@ -53,7 +53,7 @@ public final class SmallFiles {
   /** The most content in one request to a chunkserver. */
   public static final int MAX_BATCH_BYTES = 1 << 20;
 
-  /** The largest file that is written this way with {@link Feature#LARGE_PUTS}. */
+  /** The largest content of a {@link Put} with {@link Feature#LARGE_PUTS}. */
   public static final int MAX_PUT_BYTES = MAX_BATCH_BYTES;
 
   /** The limit on the sum of {@link Change#pathChars} in one request to the master. */

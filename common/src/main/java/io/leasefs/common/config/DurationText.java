@@ -2,6 +2,7 @@ package io.leasefs.common.config;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
+import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -92,9 +93,7 @@ public final class DurationText {
         text);
     String lower = text.strip().toLowerCase(Locale.ROOT);
     Matcher part = TEXT.matcher(lower);
-    // The sum is total / divisor. Initializing BigDecimal would slow the start of every command.
-    BigInteger total = BigInteger.ZERO;
-    BigInteger divisor = BigInteger.ONE;
+    BigDecimal total = BigDecimal.ZERO;
     long previousUnit = Long.MAX_VALUE;
     do {
       checkArgument(part.lookingAt(), "'%s' is not %s", text, EXPECTED);
@@ -102,16 +101,11 @@ public final class DurationText {
       // With several parts, each needs a unit, smaller than the one before.
       boolean valid = part.group(2) == null ? part.group().equals(lower) : unit < previousUnit;
       checkArgument(valid, "'%s' is not %s", text, EXPECTED);
-      String number = part.group(1);
-      int point = number.indexOf('.');
-      BigInteger scale = BigInteger.TEN.pow(point < 0 ? 0 : number.length() - point - 1);
-      BigInteger value = new BigInteger(number.replace(".", "")).multiply(BigInteger.valueOf(unit));
-      total = total.multiply(scale).add(value.multiply(divisor));
-      divisor = divisor.multiply(scale);
+      total = total.add(new BigDecimal(part.group(1)).multiply(BigDecimal.valueOf(unit)));
       previousUnit = unit;
       part.region(part.end(), lower.length());
     } while (part.regionStart() < lower.length());
-    return total.divide(divisor);
+    return total.toBigInteger();
   }
 
   /**

@@ -17,7 +17,6 @@ public enum Feature {
   KEPT_CONTENT(5, "keeping the former content of a file that is changed in place"),
   PRIVATE_LINKS(5, "refusing a restored hard link that more users could reach"),
   VERSION_QUOTAS(5, "quotas that limit old versions and refuse no deletion"),
-  REWRITES(5, "rewriting a small file that another session has created"),
   LOCK_FENCING(5, "fencing a mount that has lost its locks"),
   RELEASED_HOLDS(5, "recording that a legal hold is off"),
   DIRECTORY_LOCKS(5, "locking a directory that is an S3 object"),

@@ -363,11 +363,6 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
         openFiles.get(source), sourceOffset, openFiles.get(target), targetOffset, bytes);
   }
 
-  @Override
-  public boolean showsAcls() {
-    return seesAcls;
-  }
-
   /**
    * NFS-Ganesha opens files as root and decides by the mode, whose group bits are an ACL's mask.
    */

@@ -47,15 +47,9 @@ final class InodeAcls {
     return name.equals(ACCESS) ? acl.access() : acl.defaults();
   }
 
-  /**
-   * If ACLs are shown, any error but ENODATA would fail the kernel's check of access. If they are
-   * hidden, EOPNOTSUPP keeps {@code ls -l} from asking for each file.
-   */
+  /** Any error but ENODATA would fail the kernel's check of access. */
   byte[] get(Inode inode, String name) {
-    if (hidden) {
-      throw Errno.EOPNOTSUPP.exception();
-    }
-    Acl acl = inode.acl.ifFetchedForThisCheck().orElseGet(() -> fetch(inode));
+    Acl acl = hidden ? Acl.NONE : inode.acl.ifFetchedForThisCheck().orElseGet(() -> fetch(inode));
     List<AclEntry> entries = entries(acl, name);
     if (entries.isEmpty()) {
       throw Errno.ENODATA.exception();

@@ -98,7 +98,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
 
   private volatile boolean stopping;
   private volatile boolean mapsDirectOpenings;
-  private volatile boolean checksAcls;
+  private volatile boolean checksAccess;
   private volatile boolean hasLongSetxattr;
 
   /** Whether the kernel has ended the connection. */
@@ -136,7 +136,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
 
   /** Mounts the file system with these options of mount.fuse3, and starts to serve it. */
   public void mount(Path mountPoint, List<String> options, Operations fs) {
-    checksAcls = options.contains("default_permissions") && fs.showsAcls();
+    checksAccess = options.contains("default_permissions");
     List<String> words = List.of("leasefs", "-o", String.join(",", options));
     MemorySegment vector = memory.allocate(JAVA_LONG, words.size() + 1L);
     for (int i = 0; i < words.size(); i++) {
@@ -436,7 +436,7 @@ public final class FuseSession implements KernelCache, AutoCloseable {
     if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_INIT) {
       mapsDirectOpenings = Handshake.offersDirectMappings(header);
       hasLongSetxattr = Handshake.offersLongSetxattr(header);
-      ByteBuffer reply = Handshake.takeOver(header, checksAcls);
+      ByteBuffer reply = Handshake.takeOver(header, checksAccess);
       Libfuse.PROCESS.call(session, buffer);
       var _ = send(reply);
       return;

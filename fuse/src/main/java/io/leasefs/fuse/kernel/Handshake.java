@@ -63,10 +63,10 @@ final class Handshake {
    * Returns the {@code fuse_out_header} and {@code fuse_init_out} to send once libfuse has
    * processed this request, and changes the request so that libfuse's reply has no effect.
    *
-   * @param kernelChecksAcls whether the kernel enforces ACLs, which makes it check modes too
+   * @param kernelChecksAccess whether the kernel checks modes. Enforcing ACLs would turn that on.
    */
-  static ByteBuffer takeOver(long request, boolean kernelChecksAcls) {
-    int wanted = kernelChecksAcls ? WANTED | POSIX_ACL : WANTED;
+  static ByteBuffer takeOver(long request, boolean kernelChecksAccess) {
+    int wanted = kernelChecksAccess ? WANTED | POSIX_ACL : WANTED;
     long id = NativeMemory.getLong(request + REQUEST_ID);
     NativeMemory.putLong(request + REQUEST_ID, UNUSED_ID);
     int pageBytes = NativeFunction.libc("getpagesize", 0).callForInt();

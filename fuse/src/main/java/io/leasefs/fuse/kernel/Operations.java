@@ -213,9 +213,6 @@ public interface Operations {
   /** Returns the number of bytes copied. After EOPNOTSUPP the kernel copies them itself. */
   long copyRange(long source, long sourceOffset, long target, long targetOffset, long bytes);
 
-  /** If not, the kernel never needs an ACL to check access, and asking for one may fail. */
-  boolean showsAcls();
-
   /** Precedes {@link #openDirectory}. Fails for a program that must not use this mount. */
   void admitToDirectory(Caller caller, int thread);
 

@@ -416,9 +416,7 @@ public final class CacheLeases {
                   .isPresent()
               && (session.cooperative() || conditions.isEmpty())
               && (session.knowsAcls() || session.understands(view.stat(canonical)));
-      boolean rewritable = held && found.isPresent() && view.isRewritable(found.get().file());
-      return new Caching.Lookup(
-          found, held, holder.revocations(), conditions, Optional.empty(), rewritable);
+      return new Caching.Lookup(found, held, holder.revocations(), conditions);
     }
     table.release(holder, session.releases(), List.of()); // A late release must not end this lease.
     boolean cacheable = view.isCacheable(path);

@@ -87,7 +87,7 @@ final class OriginIndex {
   }
 
   private static boolean isOfSmallFile(ChunkSeal seal) {
-    return seal.serial() == 1 && seal.lengthBytes() <= SmallFiles.MAX_PUT_BYTES;
+    return seal.serial() == 1 && seal.lengthBytes() <= SmallFiles.MAX_FILE_BYTES;
   }
 
   private void reported(ServerId server, ChunkHandle chunk) {

@@ -5,6 +5,7 @@ import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
@@ -27,9 +28,6 @@ import java.util.function.Function;
 /** Answers the lookups of caching clients. They run on the control loop, which owns the leases. */
 final class CacheLookups {
   private static final int MAX_CHUNKS = 1_024;
-
-  /** The files in a page that is listed without a session have equal shares of this many. */
-  private static final int PAGE_CHUNKS = 4_096;
 
   private final ControlLoop loop;
   private final Layouts layouts;
@@ -54,19 +52,20 @@ final class CacheLookups {
                   ? findSettings(view, path, caller)
                   : find(view, path, maxChunks, caller);
           Optional<ChunkTokens.Token> token =
-              found.filter(_ -> maxChunks > 0).flatMap(it -> readToken(view, caller, via, it));
+              found
+                  .filter(it -> maxChunks > 0 && !it.chunks().isEmpty())
+                  .flatMap(it -> readToken(view, caller, via, it.chunks().getFirst().handle()));
           return caches.lease(session, view, path, found).with(found, token);
         });
   }
 
   /** Spares a reader the request for its first token. A hole has none. */
   private Optional<ChunkTokens.Token> readToken(
-      StateView view, Optional<Identity> caller, Optional<Identity> via, FileLayout file) {
-    if (caller.isEmpty() || signer.isEmpty() || file.chunks().isEmpty()) {
+      StateView view, Optional<Identity> caller, Optional<Identity> via, ChunkHandle chunk) {
+    if (caller.isEmpty() || signer.isEmpty()) {
       return Optional.empty();
     }
-    var request =
-        new ChunkTokens.Request(ChunkTokens.Access.READ, file.chunks().getFirst().handle());
+    var request = new ChunkTokens.Request(ChunkTokens.Access.READ, chunk);
     return Tolerated.get(
             () -> new TokenPolicy(view, caller.get()).grant(request), ErrorCode.values())
         .map(chunks -> signer.get().sign(via.orElse(caller.get()).name(), request, chunks));
@@ -83,9 +82,6 @@ final class CacheLookups {
 
   CompletableFuture<Caching.Listing> list(
       Caching.Session session, FilePath path, String after, int limit, Optional<Identity> caller) {
-    Optional<Identity> via = Caller.via();
-    // A caching client lists many files that it never reads, so it gets no tokens.
-    Optional<Identity> reader = caller.filter(_ -> session.id().value() == 0);
     return read(
         session,
         path,
@@ -97,24 +93,17 @@ final class CacheLookups {
           if (!directory.folder()) {
             throw LeaseFsException.at(path.text(), ErrorCode.NOT_A_DIRECTORY, "is not a directory");
           }
-          List<FileStatus> page =
-              view.list(path, after, Math.clamp(limit, 1, Caching.Listing.MAX_ENTRIES));
-          int maxChunks = session.id().value() == 0 ? PAGE_CHUNKS / Math.max(1, page.size()) : 1;
           Function<FileStatus, Caching.Lookup> lease =
               status ->
                   caches.lease(
-                      session,
-                      view,
-                      status.path(),
-                      Optional.of(entry(view, access, status, maxChunks)));
+                      session, view, status.path(), Optional.of(entry(view, access, status)));
+          List<FileStatus> page =
+              view.list(path, after, Math.clamp(limit, 1, Caching.Listing.MAX_ENTRIES));
           Caching.Lookup top = lease.apply(directory);
           List<Caching.Lookup> entries = page.stream().map(lease).toList();
           Function<Caching.Lookup, Caching.Lookup> upToDate =
               one -> caches.upToDate(session, one.found().orElseThrow().status().path(), one);
-          Function<Caching.Lookup, Caching.Lookup> withToken =
-              one -> one.with(one.found(), readToken(view, reader, via, one.found().orElseThrow()));
-          return new Caching.Listing(
-              upToDate.apply(top), entries.stream().map(upToDate).map(withToken).toList());
+          return new Caching.Listing(upToDate.apply(top), entries.stream().map(upToDate).toList());
         });
   }
 
@@ -185,13 +174,13 @@ final class CacheLookups {
     return found.withPath(names.shown(found.status()).path());
   }
 
-  private FileLayout entry(StateView view, FileAccess access, FileStatus status, int maxChunks) {
-    int chunks = status.folder() ? 0 : status.chunkCount();
-    boolean located = chunks > 0 && chunks <= maxChunks && access.mayRead(status.id());
+  private FileLayout entry(StateView view, FileAccess access, FileStatus status) {
+    boolean located = !status.folder() && status.chunkCount() == 1 && access.mayRead(status.id());
     return access.withXattrs(
         located
-            ? layouts.file(view, status.id(), 0, chunks).withPath(status.path())
-            : new FileLayout(status.id(), status, List.of(), chunks == 0));
+            ? layouts.file(view, status.id(), 0, 1).withPath(status.path())
+            : new FileLayout(
+                status.id(), status, List.of(), status.folder() || status.chunkCount() == 0));
   }
 
   private Optional<FileLayout> find(

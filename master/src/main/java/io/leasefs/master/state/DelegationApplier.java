@@ -42,10 +42,7 @@ final class DelegationApplier {
   /** Throws unless the session may take this step. Returns the context in which it applies. */
   ChangeContext admit(
       CacheSessionEntry session, Delegating.Step step, FileAccess access, ChangeContext in) {
-    if (step.change() instanceof Delegating.Rewrite rewrite
-        && !session.hasId(rewrite.file())
-        && !(namespace.lookup.find(rewrite.file()) instanceof Inode.File file
-            && namespace.formerContents.allowsRewrites(file))) {
+    if (step.change() instanceof Delegating.Rewrite rewrite && !session.hasId(rewrite.file())) {
       throw invalid("file " + rewrite.file() + " was not created in this session");
     }
     if (step.created().isPresent()) {

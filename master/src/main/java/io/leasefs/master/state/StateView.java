@@ -26,7 +26,6 @@ import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.common.model.Xattrs;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
@@ -406,18 +405,6 @@ public abstract sealed class StateView permits MetadataState {
   /** Whether a delegation's holder can predict the outcome of a change at this path. */
   public boolean isPlain(FilePath path, FilePath delegation) {
     return files.isPlain(path, delegation);
-  }
-
-  /**
-   * Whether a holder can rewrite this plain file now, without any effect that it cannot predict.
-   */
-  public boolean isRewritable(FileId id) {
-    return namespace.lookup.find(id) instanceof Inode.File file
-        && namespace.formerContents.allowsRewrites(file)
-        && file.chunks.size() <= 1
-        && !file.attributes.sparse()
-        && namespace.chunks.inUse(id).isEmpty()
-        && !file.xattrs().names().contains(Xattrs.CAPABILITY);
   }
 
   /** What a holder must know of a directory. Empty for any other path. */

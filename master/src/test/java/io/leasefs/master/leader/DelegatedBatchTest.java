@@ -12,7 +12,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.FeatureLevel;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -117,30 +116,16 @@ class DelegatedBatchTest {
   }
 
   @Test
-  void fileOfAnotherSessionIsRewritableOnceTheUpgradeIsFinalized() {
-    for (FeatureLevel level : List.of(FeatureLevel.OLDEST, FeatureLevel.NEWEST)) {
-      World cluster = World.at(level, "cs1", "cs2", "cs3");
-      cluster.writeSmallFiles(List.of(FILE.text()));
-      DelegationHolder holder = new DelegationHolder(cluster, 1).holding("/d");
-      var emptying = new Delegating.Rewrite(cluster.state.lookUp(FILE), Optional.empty(), 7, true);
-      boolean finalized = level.equals(FeatureLevel.NEWEST);
-
-      assertThat(holder.lookUp(FILE.text()).rewritable()).isEqualTo(finalized);
-      assertThat(holder.flush(holder.step(emptying)))
-          .containsExactly(finalized ? "OK" : "INVALID_ARGUMENT");
-      assertThat(cluster.state.stat(FILE).lengthBytes()).isEqualTo(finalized ? 0 : 1);
-    }
-  }
-
-  @Test
-  void rewriteNeedsAFileWithoutAWriter() {
+  void rewriteNeedsAFileOfTheSameSessionWithoutAWriter() {
+    world.writeSmallFiles(List.of("/d/older"));
     DelegationHolder holder = holder(1).holding("/d");
     FileId id = holder.newId();
     holder.flush(holder.creating(put(Optional.empty()), id, "", ""));
     world.get(world.client.openForWrite(holder.request(), FILE, 0));
 
     assertThat(holder.flush(rewrite(holder, id, 1))).containsExactly("NOT_EMPTY");
-    assertThat(holder.lookUp(FILE.text()).rewritable()).isFalse();
+    assertThat(holder.flush(rewrite(holder, world.state.lookUp(new FilePath("/d/older")), 1)))
+        .containsExactly("INVALID_ARGUMENT");
     var alone = new Delegating.Rewrite(id, Optional.empty(), 7, false);
     assertThat(world.refusal(world.client.writeFiles(holder.request(), batch(alone))))
         .isEqualTo(ErrorCode.INVALID_ARGUMENT);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MasterApi;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkOrigin;
 import io.leasefs.common.model.ChunkSeal;
@@ -33,7 +32,7 @@ class RestoredRewriteTest {
 
   @BeforeEach
   void writeFile() {
-    world.writeSmallFiles(List.of(FILE.text()), SmallFiles.MAX_PUT_BYTES);
+    world.writeSmallFiles(List.of(FILE.text()));
     world.get(
         world.client.setOwner(world.request(), FILE, Optional.of("ann"), Optional.of("staff")));
     world.get(

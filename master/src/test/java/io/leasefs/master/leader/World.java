@@ -381,10 +381,6 @@ final class World {
    * Writes one-byte files with three replicas each; the servers report them with their next beat.
    */
   void writeSmallFiles(List<String> paths) {
-    writeSmallFiles(paths, 1);
-  }
-
-  void writeSmallFiles(List<String> paths, int lengthBytes) {
     for (List<String> batch : Lists.partition(paths, 50)) {
       SmallFiles.Reservation reserved =
           get(client.reserveChunks(request(), batch.size(), 3, List.of(), Locality.UNKNOWN));
@@ -392,7 +388,7 @@ final class World {
       for (String path : batch) {
         var content =
             new SmallFiles.Content(
-                new ChunkHandle(reserved.firstChunk().value() + puts.size()), lengthBytes, 5);
+                new ChunkHandle(reserved.firstChunk().value() + puts.size()), 1, 5);
         var file =
             new SmallFiles.Create(FilePath.parse(path), true, 3, 0, Durability.REPLICATED, 0644);
         puts.add(

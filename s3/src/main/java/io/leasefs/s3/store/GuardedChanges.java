@@ -57,16 +57,24 @@ final class GuardedChanges {
     MasterCalls masters = InternalAccess.masters(fs);
     List<Outcome<Optional<FileStatus>>> all = new ArrayList<>();
     try {
-      masters.sendAll(
-          "delete objects",
-          groups.stream().map(it -> new ChangeGroup(List.copyOf(it))).toList(),
-          answer ->
-              all.add(
-                  switch (answer) {
-                    case SmallFiles.Succeeded done ->
-                        new Outcome<>(Optional.of(done.status()), null);
-                    case SmallFiles.Failed failed -> new Outcome<>(null, failed.toException());
-                  }));
+      for (List<SmallFiles.Change> batch :
+          MasterCalls.batches(
+              groups.stream()
+                  .<SmallFiles.Change>map(it -> new ChangeGroup(List.copyOf(it)))
+                  .toList())) {
+        FilePath first = groups.get(all.size()).getLast().path();
+        List<SmallFiles.Outcome> answers =
+            masters.counted(first, () -> masters.send("delete objects", batch));
+        int end = 0;
+        for (SmallFiles.Change group : batch) {
+          end += group.members().size();
+          all.add(
+              switch (answers.get(end - 1)) {
+                case SmallFiles.Succeeded done -> new Outcome<>(Optional.of(done.status()), null);
+                case SmallFiles.Failed failed -> new Outcome<>(null, failed.toException());
+              });
+        }
+      }
     } catch (LeaseFsException failure) {
       all.addAll(Collections.nCopies(groups.size() - all.size(), new Outcome<>(null, failure)));
       return all;

@@ -131,10 +131,8 @@ public sealed class ClientStack permits PlainClient {
         edges, router, cache, source.reads(), source.policy(), ttlNanos, timeoutNanos, null);
   }
 
-  /** Keeps the lower limit on small files, so that short runs write files on both sides of it. */
   SmallFileClient newSmallFileClient() {
-    return new SmallFileClient(
-        edges, router, session, openFiles, limits, SmallFiles.MAX_FILE_BYTES);
+    return new SmallFileClient(edges, router, session, openFiles, limits);
   }
 
   /** This client's cluster, as a mirror sees it. */

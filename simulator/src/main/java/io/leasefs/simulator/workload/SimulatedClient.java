@@ -10,7 +10,6 @@ import io.leasefs.client.write.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.CreateFile;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Locality;
@@ -227,12 +226,7 @@ public final class SimulatedClient {
 
   private SmallFileClient withDefaultLimits() {
     return new SmallFileClient(
-        stack.edges,
-        stack.router,
-        stack.session,
-        stack.openFiles,
-        WriteLimits.DEFAULT,
-        SmallFiles.MAX_FILE_BYTES);
+        stack.edges, stack.router, stack.session, stack.openFiles, WriteLimits.DEFAULT);
   }
 
   public ClientStack stack() {

@@ -9,7 +9,6 @@ import io.leasefs.common.api.HoleChange;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SnapshotApi;
-import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ExactTimes;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -80,17 +79,8 @@ public final class TreeChurn {
       case 12 -> change(anyName(), new PathChange.Restore());
       case 13 -> clone(any, anyName());
       case 14, 15 -> change(any, anyAttribute());
-      default ->
-          mayBeWritten(file)
-              ? client.editAsMount(file.path(), open -> edit(open, file))
-              : change(any, anyAttribute());
+      default -> client.editAsMount(file.path(), open -> edit(open, file));
     };
-  }
-
-  /** A whiteout has the cluster's durability, but the power cuts of some runs need synced files. */
-  private boolean mayBeWritten(FileStatus file) {
-    return world.swarm().durability() != Durability.SYNCED
-        || file.durability() == Durability.SYNCED;
   }
 
   private CompletableFuture<?> change(FilePath path, PathChange change) {

@@ -75,7 +75,7 @@ class LivenessRunTest {
             "an open chunk can be repaired only on the server whose disk failed",
             "COPY OPEN_CHUNK TWO_REACHABLE_SERVERS ONE_USABLE_MEMBER TARGET_BESIDE_FAILED_DISK"),
         kept(
-            128442,
+            29393,
             "a follower with a clock that is behind becomes the leader",
             "STEP_LOST_MASTER FOLLOWER_CLOCK_BEHIND",
             "ELECTION LEADER_CLOCK_BEHIND"),
@@ -84,7 +84,7 @@ class LivenessRunTest {
             "the best replica after a power cut is on an unreachable server",
             "RECOVERY UNCERTAIN_MEMBER UNREACHABLE_MEMBER DRAINING_UNREACHABLE_SERVER"),
         kept(
-            2292539,
+            2201728,
             "a leader fails just after its clock has jumped backwards",
             "STEP_LOST_MASTER LEADER_CLOCK_BEHIND",
             "ELECTION FOLLOWER_CLOCK_BEHIND"),
@@ -102,7 +102,7 @@ class LivenessRunTest {
             "all peers that probe a working server are unreachable",
             "RECOVERY TWO_UNREACHABLE_SERVERS NO_WORKING_DISK ONE_USABLE_MEMBER"),
         kept(
-            2169568,
+            2004001,
             "a master starts with a clock that is behind, leads briefly and fails",
             "START_WITH_WRONG_CLOCK",
             "ELECTION LEADER_CLOCK_BEHIND",
@@ -113,7 +113,7 @@ class LivenessRunTest {
             "disks return one by one while the other replicas are unreachable",
             "DISK_RETURN ONE_OF_TWO_DISKS_FAILED TWO_UNREACHABLE_SERVERS"),
         kept(
-            3821352,
+            2029104,
             "a dead disk fails only the writes of the server's own record",
             "ELECTION BROKEN_DISK_IN_SERVICE",
             "ELECTION ONE_OF_TWO_DISKS_FAILED"),

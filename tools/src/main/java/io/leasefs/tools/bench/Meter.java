@@ -4,7 +4,6 @@ import com.google.common.primitives.ImmutableLongArray;
 import com.sun.management.ThreadMXBean;
 import io.leasefs.testkit.MiniCluster;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,11 +35,6 @@ public final class Meter {
     void run(int number) throws IOException;
   }
 
-  /** Work that is measured as a whole. */
-  public interface Job {
-    void run() throws IOException, InterruptedException;
-  }
-
   private Meter(LongSupplier serverHeapBytes) {
     this.serverHeapBytes = serverHeapBytes;
   }
@@ -55,18 +49,6 @@ public final class Meter {
         return -1;
       }
     });
-  }
-
-  public BenchResult once(Job job) throws IOException, InterruptedException {
-    Step step =
-        _ -> {
-          try {
-            job.run();
-          } catch (InterruptedException e) {
-            throw new InterruptedIOException();
-          }
-        };
-    return measure("job", 1, 1, 0, 1, (_, loop) -> loop.repeat(step));
   }
 
   /**

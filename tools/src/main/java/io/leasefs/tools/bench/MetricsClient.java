@@ -6,14 +6,10 @@ import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.ServerChild;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.Proxy;
 import java.net.URI;
-import java.net.URL;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -26,11 +22,6 @@ public final class MetricsClient implements AutoCloseable {
   private static final Duration BENCH_TIMEOUT = Duration.ofSeconds(10);
 
   private static final Pattern TRANSPORT = Pattern.compile("transport=\"(\\w+)\"");
-
-  /** The lines of the master's counters, without the calls that an idle cluster makes too. */
-  private static final Pattern CALLS =
-      Pattern.compile(
-          "(?m)^leasefs_rpc_calls_total.*method=\"(?!Heartbeat|Renew|Announce|ReportActivity|Offer|Calls).* (\\S+)$");
 
   private final HttpClient http;
   private final String scheme;
@@ -84,18 +75,6 @@ public final class MetricsClient implements AutoCloseable {
       sum += value;
     }
     return sum;
-  }
-
-  /** Reads from a master's metrics page how many calls it has answered for its clients' work. */
-  public static long masterCalls(URL metrics) throws IOException {
-    try (InputStream page = metrics.openConnection(Proxy.NO_PROXY).getInputStream()) {
-      return CALLS
-          .matcher(new String(page.readAllBytes(), StandardCharsets.UTF_8))
-          .results()
-          .map(line -> (long) Double.parseDouble(line.group(1)))
-          .reduce(Long::sum)
-          .orElseThrow(() -> LeaseFsException.invalid(metrics + ": has no calls of a master"));
-    }
   }
 
   static Map<String, Long> parse(String page) {

@@ -22,7 +22,6 @@ import io.leasefs.tools.bench.TlsBench;
 import io.leasefs.tools.bench.TtlTable;
 import io.leasefs.tools.bench.scale.Scenario;
 import io.leasefs.tools.bench.scale.SyntheticCluster;
-import io.leasefs.tools.features.FeatureBenchCommand;
 import io.leasefs.tools.s3.S3BenchCommand;
 import java.io.IOException;
 import java.time.Duration;
@@ -37,7 +36,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     description = "Measure throughput, latency, CPU time and scale.",
     subcommands = {
-      FeatureBenchCommand.class,
+      LockBenchCommand.class,
+      CacheBenchCommand.class,
       SnapshotBenchCommand.class,
       ChangesBenchCommand.class,
       MountBenchCommand.class,

@@ -13,7 +13,6 @@ import io.leasefs.tools.bench.Parallel;
 import io.leasefs.tools.s3.BenchClient.Request;
 import io.leasefs.tools.s3.BenchClient.Response;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.URI;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -49,74 +48,64 @@ final class BenchBucket {
     this.endpoint = endpoint;
     this.signer = new RequestSigner(key, endpoint.getAuthority());
     new SplittableRandom(1).nextBytes(block);
-    var _ = send(new Call(sign(signer, "PUT", path, Map.of(), Map.of(), block, 0), _ -> true));
+    var _ = send(new Call(sign("PUT", "", Map.of(), Map.of(), block, 0), _ -> true));
   }
 
   Call put(String key, long bytes) {
-    return new Call(
-        sign(signer, "PUT", path + "/" + key, Map.of(), Map.of(), block, bytes), _ -> true);
+    return new Call(sign("PUT", "/" + key, Map.of(), Map.of(), block, bytes), _ -> true);
   }
 
   /** A request without a body, whose answer must have one of this length. */
   Call call(String method, String key, long bytes) {
     return new Call(
-        sign(signer, method, key.isEmpty() ? path : path + "/" + key, Map.of(), Map.of(), block, 0),
+        sign(method, key.isEmpty() ? "" : "/" + key, Map.of(), Map.of(), block, 0),
         answer -> answer.bodyBytes() == bytes);
   }
 
   Call copy(String from, String to) {
     var source = Map.of("x-amz-copy-source", path + "/" + from);
     return new Call(
-        sign(signer, "PUT", path + "/" + to, Map.of(), source, block, 0),
+        sign("PUT", "/" + to, Map.of(), source, block, 0),
         answer -> answer.text().contains("CopyObjectResult"));
   }
 
   Call list(Map<String, String> query, String expected) {
     return new Call(
-        sign(signer, "GET", path, query, Map.of(), block, 0),
-        answer -> answer.text().contains(expected));
+        sign("GET", "", query, Map.of(), block, 0), answer -> answer.text().contains(expected));
   }
 
   /** Takes the XML that names each object. */
   Call delete(List<String> objects) {
-    return withoutError(deletion(signer, path, objects));
-  }
-
-  static Request deletion(RequestSigner signer, String bucket, List<String> objects) {
     String named = String.join("</Object><Object>", objects);
-    String document = "<Delete><Quiet>true</Quiet><Object>" + named + "</Object></Delete>";
-    return xml(signer, "POST", bucket, "delete", document);
+    return xml(
+        "POST", "delete", "<Delete><Quiet>true</Quiet><Object>" + named + "</Object></Delete>");
   }
 
   void enableVersioning() {
     String document = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
-    var _ = send(withoutError(xml(signer, "PUT", path, "versioning", document)));
+    var _ = send(xml("PUT", "versioning", document));
   }
 
-  private static Call withoutError(Request request) {
-    return new Call(request, answer -> !answer.text().contains("<Error>"));
-  }
-
-  private static Request xml(
-      RequestSigner signer, String method, String bucket, String resource, String document) {
+  private Call xml(String method, String resource, String document) {
     byte[] body = document.getBytes(UTF_8);
     var md5 = Map.of("content-md5", Base64.getEncoder().encodeToString(Digests.md5().digest(body)));
-    return sign(signer, method, bucket, Map.of(resource, ""), md5, body, body.length);
+    return new Call(
+        sign(method, "", Map.of(resource, ""), md5, body, body.length),
+        answer -> !answer.text().contains("<Error>"));
   }
 
-  static Request sign(
-      RequestSigner signer,
+  private Request sign(
       String method,
-      String path,
+      String key,
       Map<String, String> query,
       Map<String, String> headers,
       byte[] body,
       long bytes) {
-    StringBuilder head = new StringBuilder(method + " " + path);
+    StringBuilder head = new StringBuilder(method + " " + path + key);
     head.append(query.isEmpty() ? "" : "?" + SignatureV4.canonicalQuery(query));
     head.append(" HTTP/1.1\r\nhost: " + signer.host() + "\r\ncontent-length: " + bytes + "\r\n");
     signer
-        .sign(method, path, query, headers)
+        .sign(method, path + key, query, headers)
         .forEach((name, value) -> head.append(name + ": " + value + "\r\n"));
     return new Request(head + "\r\n", body, bytes);
   }
@@ -181,7 +170,7 @@ final class BenchBucket {
   }
 
   private Response send(BenchClient client, Call call) throws IOException {
-    Response answer = client.send(call.request(), OutputStream.nullOutputStream());
+    Response answer = client.send(call.request());
     if (answer.status() / 100 != 2 || !call.isRight().test(answer)) {
       throw new LeaseFsException(
           answer.status() == 403 ? ErrorCode.PERMISSION : ErrorCode.INTERNAL,

@@ -68,8 +68,7 @@ final class BenchClient implements Closeable {
     return tls;
   }
 
-  /** Writes the body of the answer to a stream. */
-  Response send(Request request, OutputStream body) throws IOException {
+  Response send(Request request) throws IOException {
     out.write(request.head().getBytes(ISO_8859_1));
     for (long left = request.bodyBytes(); left > 0; left -= request.block().length) {
       out.write(request.block(), 0, (int) Math.min(left, request.block().length));
@@ -93,10 +92,10 @@ final class BenchClient implements Closeable {
       xml |= lower.startsWith("content-type:") && lower.contains("xml");
     }
     StringBuilder text = new StringBuilder();
-    read(length, xml, text, body);
+    read(length, xml, text);
     while (chunked) {
       long size = Long.parseLong(line(), 16);
-      read(size, xml, text, body);
+      read(size, xml, text);
       length += size;
       chunked = line().isEmpty() && size > 0;
     }
@@ -107,13 +106,11 @@ final class BenchClient implements Closeable {
     return new Response(Integer.parseInt(first, 9, 12, 10), length, text.toString());
   }
 
-  private void read(long bytes, boolean keep, StringBuilder text, OutputStream body)
-      throws IOException {
+  private void read(long bytes, boolean keep, StringBuilder text) throws IOException {
     for (long left = bytes; left > 0; ) {
       fill();
       int count = (int) Math.min(left, end - position);
       text.append(keep ? new String(buffer, position, count, ISO_8859_1) : "");
-      body.write(buffer, position, count);
       position += count;
       left -= count;
     }

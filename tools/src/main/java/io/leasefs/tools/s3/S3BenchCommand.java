@@ -11,18 +11,22 @@ import io.leasefs.s3.AccessKey;
 import io.leasefs.s3.AccessKeys;
 import io.leasefs.s3.GatewayConfig;
 import io.leasefs.s3.S3Gateway;
-import io.leasefs.tools.bench.MetricsClient;
 import io.leasefs.tools.s3.BenchBucket.Run;
 import io.leasefs.tools.s3.S3Bench.Load;
 import io.leasefs.tools.s3.S3Bench.Row;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.Proxy;
 import java.net.URI;
 import java.net.URL;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -42,8 +46,14 @@ import picocli.CommandLine.Option;
           leasefs bench s3
           leasefs bench s3 --rows get-4k --threads 64 --duration 1m
           leasefs bench s3 --endpoint http://127.0.0.1:9000 --endpoint http://127.0.0.1:8333
+          leasefs bench s3 --list-keys 10000,1000000
         """)
 public final class S3BenchCommand extends BaseCommand {
+  /** The lines of the master's counters, without the calls that an idle cluster makes too. */
+  private static final Pattern CALLS =
+      Pattern.compile(
+          "(?m)^leasefs_rpc_calls_total.*method=\"(?!Heartbeat|Renew|Announce|ReportActivity|Offer|Calls).* (\\S+)$");
+
   @Option(
       names = "--endpoint",
       paramLabel = "URL",
@@ -101,6 +111,13 @@ public final class S3BenchCommand extends BaseCommand {
   private String size = "256MiB";
 
   @Option(
+      names = "--list-keys",
+      paramLabel = "N",
+      split = ",",
+      description = "Instead, time one listing page in buckets of these sizes.")
+  private List<Integer> listKeys = new ArrayList<>();
+
+  @Option(
       names = "--old-versions",
       paramLabel = "N",
       description =
@@ -109,11 +126,13 @@ public final class S3BenchCommand extends BaseCommand {
 
   @Override
   protected int run() throws IOException, InterruptedException {
-    if (objects < 2 || threads.stream().anyMatch(count -> count < 1 || count > 256)) {
-      throw invalid("--threads must be 1 to 256, and --objects at least 2");
+    if (objects < 2
+        || threads.stream().anyMatch(count -> count < 1 || count > 256)
+        || listKeys.stream().anyMatch(keys -> keys < 2)) {
+      throw invalid("--threads must be 1 to 256, and --objects and --list-keys at least 2");
     }
-    if (oldVersions < 0 || (oldVersions > 0 && !endpoints.isEmpty())) {
-      throw invalid("--old-versions must be positive, and excludes --endpoint");
+    if (oldVersions < 0 || (oldVersions > 0 && !(endpoints.isEmpty() && listKeys.isEmpty()))) {
+      throw invalid("--old-versions must be positive, and excludes --endpoint and --list-keys");
     }
     Plan plan = new Plan(Quantities.parseSize(size), nanos(warmUp), nanos(duration));
     if (endpoints.isEmpty()) {
@@ -170,12 +189,18 @@ public final class S3BenchCommand extends BaseCommand {
       report(uris.getFirst(), "list page, no versions", millis.getFirst(), "ms");
       report(uris.getFirst(), "list page, " + oldVersions + " old", millis.getLast(), "ms");
       report(uris.getFirst(), "ratio", 100 * millis.getLast() / millis.getFirst(), "%");
-    } else {
+    } else if (listKeys.isEmpty()) {
       benches.forEach(bench -> bench.fill(objects));
       note(
           "row           connections endpoint                 requests/s   ratio master calls  own CPU: us/request cores");
       for (Row row : rows) {
         compare(benches, row, plan);
+      }
+    }
+    for (int keys : new TreeSet<>(listKeys)) {
+      List<Double> millis = S3Bench.listInTurns(benches, keys);
+      for (int i = 0; i < uris.size(); i++) {
+        report(uris.get(i), "list page, " + keys + " keys", millis.get(i), "ms");
       }
     }
     if (!keep) {
@@ -253,7 +278,17 @@ public final class S3BenchCommand extends BaseCommand {
   }
 
   private double masterCalls() throws IOException {
-    return masterMetrics == null ? 0 : MetricsClient.masterCalls(masterMetrics);
+    if (masterMetrics == null) {
+      return 0;
+    }
+    try (InputStream page = masterMetrics.openConnection(Proxy.NO_PROXY).getInputStream()) {
+      return CALLS
+          .matcher(new String(page.readAllBytes(), StandardCharsets.UTF_8))
+          .results()
+          .map(line -> Double.parseDouble(line.group(1)))
+          .reduce(Double::sum)
+          .orElseThrow(() -> invalid(masterMetrics + ": has no calls of a master"));
+    }
   }
 
   private void report(URI endpoint, String test, double value, String unit) {

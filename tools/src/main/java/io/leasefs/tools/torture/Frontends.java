@@ -93,7 +93,7 @@ public final class Frontends implements AutoCloseable {
   private GuardedProcess launchMount(String name, Duration timeout) throws IOException {
     Path point = Files.createTempDirectory("leasefs-torture-" + name + "-").toRealPath();
     ProcessBuilder command =
-        command(cluster, config, "mount", point.toString(), "--timeout", timeout.toSeconds() + "s");
+        command(config, "mount", point.toString(), "--timeout", timeout.toSeconds() + "s");
     if (name.equals(WRITE_BACK_MOUNT)) {
       command.command().add("--write-back");
     }
@@ -102,8 +102,7 @@ public final class Frontends implements AutoCloseable {
 
   private GuardedProcess launchGateway() throws IOException {
     String address = FreePorts.next().toString();
-    ProcessBuilder command =
-        command(cluster, config, "s3", "--listen", address, "--lifecycle-day", "10s");
+    ProcessBuilder command = command(config, "s3", "--listen", address, "--lifecycle-day", "10s");
     command.environment().put("LEASEFS_WEBHOOKS", WebhookReceiver.NAME + "=" + webhook.url());
     command.environment().put("LEASEFS_S3_ACCESS_KEY", key.id());
     command.environment().put("LEASEFS_S3_SECRET_KEY", key.secret());
@@ -116,7 +115,6 @@ public final class Frontends implements AutoCloseable {
   GuardedProcess launchMirror(String source, String standby) throws IOException {
     ProcessBuilder command =
         command(
-            cluster,
             cluster.clientConfig(),
             "mirror",
             "run",
@@ -131,8 +129,7 @@ public final class Frontends implements AutoCloseable {
   }
 
   /** A {@code leasefs} command that ignores the user's variables and contexts. */
-  public static ProcessBuilder command(
-      MiniCluster cluster, LeaseFsConfig user, String... arguments) {
+  private ProcessBuilder command(LeaseFsConfig user, String... arguments) {
     List<String> words = new ArrayList<>(cluster.launcher());
     if (words.isEmpty()) {
       words.addAll(cluster.javaCommand());

@@ -11,7 +11,6 @@ import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,7 +22,7 @@ import java.util.function.Supplier;
  * it and removes its mount when this JVM ends in any way, also while the process is frozen.
  * Thread-safe.
  */
-public final class GuardedProcess {
+final class GuardedProcess {
   /**
    * Reads signal names until its input ends or the process has exited. The connection is aborted,
    * because a killed mount can have threads that wait in the kernel for its own replies.
@@ -59,7 +58,7 @@ public final class GuardedProcess {
    * @param address where it serves: the mount point or the endpoint
    * @param mountPoint an empty directory, which is removed with the process
    */
-  public GuardedProcess(
+  GuardedProcess(
       String name, ProcessBuilder command, String address, Optional<Path> mountPoint, Path log)
       throws IOException {
     this.name = name;
@@ -105,13 +104,6 @@ public final class GuardedProcess {
 
   boolean isReady() {
     return ready && !killed && process.isAlive();
-  }
-
-  /** Waits until it serves, and fails with the hint if it ends or takes two minutes. */
-  public void awaitReady(String hint) throws InterruptedException {
-    if (!Waiting.until(Duration.ofMinutes(2), () -> ready || !process.isAlive()) || !isReady()) {
-      throw LeaseFsException.invalid(name + " has not started: " + lastLogLine(), hint);
-    }
   }
 
   /** Whether it exited while starting, because the cluster did not answer in time. */
@@ -162,7 +154,7 @@ public final class GuardedProcess {
   }
 
   /** Sends SIGKILL, and waits until the process and its mount are gone. */
-  public void kill() {
+  void kill() {
     killed = true;
     process.destroyForcibly();
     tellGuard("exited");

@@ -398,7 +398,7 @@ public final class ActionQueue {
   }
 
   private synchronized boolean hasLargeBacklog() {
-    return queuedBytes >= WriteBack.UNCACHED_PAYLOAD;
+    return queuedBytes >= ChunkFile.UNCACHED_PAYLOAD;
   }
 
   /** Adds what is queued, up to the limits of a batch. */
@@ -412,7 +412,7 @@ public final class ActionQueue {
       batch.queued.add(next);
       batch.actions.add(next.action());
       batch.bytes += bytes;
-      batch.streams |= bytes >= WriteBack.UNCACHED_PAYLOAD;
+      batch.streams |= bytes >= ChunkFile.UNCACHED_PAYLOAD;
       batch.compacts |= next.action() instanceof Compact;
     }
     return batch;

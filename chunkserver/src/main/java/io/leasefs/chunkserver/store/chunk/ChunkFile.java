@@ -52,6 +52,9 @@ public final class ChunkFile {
    */
   static final int SMALL_PAYLOAD = 16 << 10;
 
+  /** Payloads of at least this size come from streaming writes, and may bypass the page cache. */
+  static final int UNCACHED_PAYLOAD = 512 << 10;
+
   private final Disk disk;
   private final DescriptorCache openFiles;
   private final JournalHeader header;
@@ -184,7 +187,7 @@ public final class ChunkFile {
   private static boolean isPadding(Mutation mutation) {
     int bytes = mutation.payloadBytes();
     return bytes >= SparseWrites.PAGE
-        && (mutation.kind() == MutationKind.WRITE || bytes < WriteBack.UNCACHED_PAYLOAD)
+        && (mutation.kind() == MutationKind.WRITE || bytes < UNCACHED_PAYLOAD)
         && Zeros.areAll(mutation.payload());
   }
 

@@ -21,9 +21,6 @@ import org.jspecify.annotations.Nullable;
  * are sealed in quick succession share such a flush too.
  */
 public final class WriteBack {
-  /** Payloads of at least this size come from sequential writes, and may bypass the page cache. */
-  public static final int UNCACHED_PAYLOAD = 512 << 10;
-
   /** A hard disk stays below this rate as soon as it seeks between writes. */
   private static final long SLOW_BYTES_PER_SECOND = 100L << 20;
 
@@ -68,7 +65,7 @@ public final class WriteBack {
     for (ByteBuffer payload : payloads) {
       bytes += payload.remaining();
     }
-    if (payloads[0].remaining() >= UNCACHED_PAYLOAD) {
+    if (payloads[0].remaining() >= ChunkFile.UNCACHED_PAYLOAD) {
       beginUncached();
       try {
         file.writeUncached(payloads, position);

@@ -139,13 +139,8 @@ public final class AsyncEditor {
    */
   public static CompletableFuture<AsyncEditor> open(
       ClientEdges edges, MasterRouter router, FilePath path, long token, long timeoutNanos) {
-    Supplier<CompletableFuture<MasterApi.OpenFile>> request =
-        () -> router.change("open " + path, (master, id) -> master.openForWrite(id, path, token));
-    // The router's greeting may be old, and it repeats no request whose first attempt has failed.
-    // This one is safe to repeat, because a client that the master has forgotten has no openings.
-    return request
-        .get()
-        .exceptionallyCompose(Futures.onError(ErrorCode.UNKNOWN_SESSION, request))
+    return router
+        .change("open " + path, (master, id) -> master.openForWrite(id, path, token))
         .whenComplete((opening, failure) -> {
           if (failure != null
               && Futures.failureOf(failure).code().reaction() == ErrorCode.Reaction.TELL) {

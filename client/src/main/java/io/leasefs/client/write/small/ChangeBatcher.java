@@ -21,7 +21,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -36,10 +35,6 @@ final class ChangeBatcher {
 
   /** The master's answer to one change, or to the last member of a group. */
   record Answer(Outcome outcome, SessionId session, long openNumber) {
-    Optional<FileStatus> status() {
-      return outcome instanceof Succeeded done ? Optional.of(done.status()) : Optional.empty();
-    }
-
     FileStatus statusOrThrow() {
       if (outcome instanceof Failed failed) {
         throw failed.toException();

@@ -12,9 +12,6 @@ import io.leasefs.common.api.SmallFiles.BatchResult;
 import io.leasefs.common.api.SmallFiles.Failed;
 import io.leasefs.common.api.SmallFiles.Outcome;
 import io.leasefs.common.api.SmallFiles.Succeeded;
-import io.leasefs.common.edge.Scheduler;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.SessionId;
 import java.util.ArrayList;
@@ -32,13 +29,9 @@ import org.jspecify.annotations.Nullable;
  * some content again, it continues from that step. Confined to the serial executor.
  */
 final class OrderedCommit {
-  /** The pauses grow by this much, so that all attempts take about a minute. */
-  private static final long PAUSE_NANOS = 500_000_000L;
-
   final CompletableFuture<Void> result = new CompletableFuture<>();
 
   private final Executor serial;
-  private final Scheduler scheduler;
   private final MasterRouter router;
   private final WriterMarks marks;
   private final ClientSession session;
@@ -49,7 +42,6 @@ final class OrderedCommit {
 
   OrderedCommit(
       Executor serial,
-      Scheduler scheduler,
       MasterRouter router,
       WriterMarks marks,
       ClientSession session,
@@ -57,7 +49,6 @@ final class OrderedCommit {
       SessionId delegations,
       List<Draft> drafts) {
     this.serial = serial;
-    this.scheduler = scheduler;
     this.router = router;
     this.marks = marks;
     this.session = session;
@@ -146,14 +137,7 @@ final class OrderedCommit {
   private void rejected(Failed failed, List<HandleRange> ranges) {
     if (SmallFileClient.mayCommitAgain(failed, attempts)) {
       ranges.forEach(HandleRange::retire);
-      // The master does not wait for the repair of a rewritten file's chunk.
-      if (attempts > 1
-          && failed.code() == ErrorCode.BUSY
-          && failed.reason() != ErrorReason.WAITING_FOR_DELEGATION) {
-        scheduler.after(attempts * PAUSE_NANOS, () -> serial.execute(this::attempt));
-      } else {
-        attempt();
-      }
+      attempt();
     } else {
       result.completeExceptionally(failed.toException());
     }

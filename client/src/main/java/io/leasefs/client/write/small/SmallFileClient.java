@@ -23,13 +23,12 @@ import io.leasefs.common.api.SmallFiles.Content;
 import io.leasefs.common.api.SmallFiles.Create;
 import io.leasefs.common.api.SmallFiles.Failed;
 import io.leasefs.common.api.SmallFiles.Put;
+import io.leasefs.common.api.SmallFiles.Succeeded;
 import io.leasefs.common.concurrent.SerialExecutor;
-import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSpec;
-import io.leasefs.common.model.Feature;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -59,7 +58,6 @@ public final class SmallFileClient {
   private static final int MAX_COMMIT_ATTEMPTS = 16;
 
   private final Executor serial = SerialExecutor.direct();
-  private final Scheduler scheduler;
   private final MasterRouter router;
   private final OpenFiles openFiles;
   private final ClientSession session;
@@ -68,7 +66,6 @@ public final class SmallFileClient {
   private final BatchPacer pacer;
   private final DefaultsLookup defaults;
   private final Function<Integer, ChunkUploader> newUploader;
-  private final int maxFileBytes;
 
   /** Closes that their callers did not wait for. */
   private final Map<FileId, CompletableFuture<FileStatus>> deferred = new ConcurrentHashMap<>();
@@ -83,21 +80,6 @@ public final class SmallFileClient {
       ClientSession session,
       OpenFiles openFiles,
       WriteLimits limits) {
-    this(edges, router, session, openFiles, limits, SmallFiles.MAX_PUT_BYTES);
-  }
-
-  /**
-   * @param maxFileBytes the result of {@link #maxFileBytes} once the cluster takes large puts
-   */
-  public SmallFileClient(
-      ClientEdges edges,
-      MasterRouter router,
-      ClientSession session,
-      OpenFiles openFiles,
-      WriteLimits limits,
-      int maxFileBytes) {
-    this.maxFileBytes = maxFileBytes;
-    this.scheduler = edges.scheduler();
     this.router = router;
     this.openFiles = openFiles;
     this.session = session;
@@ -108,11 +90,6 @@ public final class SmallFileClient {
     this.newUploader =
         replication ->
             new ChunkUploader(replication, serial, edges, router, session, batcher, pacer, limits);
-  }
-
-  /** The longest file that callers should write this way. It fits into a frame and any chunk. */
-  public int maxFileBytes() {
-    return router.knows(Feature.LARGE_PUTS) ? maxFileBytes : SmallFiles.MAX_FILE_BYTES;
   }
 
   /** The marks that travel with this client's batches. */
@@ -160,25 +137,16 @@ public final class SmallFileClient {
       Optional<Publication> publication,
       boolean endSession,
       Runnable committing) {
-    return close(appender, content, publication, Optional.empty(), endSession, committing)
-        .thenApply(Answer::status);
-  }
-
-  /** Like the other close, but fails with the master's reason if it declines. */
-  public CompletableFuture<FileStatus> publish(
-      AsyncAppender appender, ByteBuffer content, Publication publication) {
-    return close(appender, content, Optional.of(publication), Optional.empty(), false, () -> {})
-        .thenApply(Answer::statusOrThrow);
+    return close(appender, content, publication, Optional.empty(), endSession, committing);
   }
 
   /** Like the other close, without a publication, and reports when the application last wrote. */
   public CompletableFuture<Optional<FileStatus>> closeWritten(
       AsyncAppender appender, ByteBuffer content, Optional<Long> writtenMillis) {
-    return close(appender, content, Optional.empty(), writtenMillis, false, () -> {})
-        .thenApply(Answer::status);
+    return close(appender, content, Optional.empty(), writtenMillis, false, () -> {});
   }
 
-  private CompletableFuture<Answer> close(
+  private CompletableFuture<Optional<FileStatus>> close(
       AsyncAppender appender,
       ByteBuffer content,
       Optional<Publication> publication,
@@ -208,8 +176,11 @@ public final class SmallFileClient {
     return new Write(file.path(), upload, change, endSession)
         .start()
         .thenApply(answer -> {
-          answer.status().ifPresent(closed -> appender.closedInBatch());
-          return answer;
+          if (!(answer.outcome() instanceof Succeeded closed)) {
+            return Optional.empty();
+          }
+          appender.closedInBatch();
+          return Optional.of(closed.status());
         });
   }
 
@@ -381,8 +352,7 @@ public final class SmallFileClient {
    */
   public CompletableFuture<Void> commitInOrder(SessionId delegations, List<Draft> drafts) {
     OrderedCommit commit =
-        new OrderedCommit(
-            serial, scheduler, router, marks, session, this::store, delegations, drafts);
+        new OrderedCommit(serial, router, marks, session, this::store, delegations, drafts);
     serial.execute(commit::attempt);
     return commit.result;
   }

@@ -73,7 +73,6 @@ class SmallFileClientTest {
   private final Set<Integer> silentServers = new HashSet<>();
   private boolean masterSilent;
   private int staleBatches;
-  private long busyUntil = Long.MIN_VALUE;
   private int storeCalls;
 
   private int syncedStores;
@@ -248,16 +247,6 @@ class SmallFileClientTest {
   }
 
   @Test
-  void aRewriteWaitsForTheRepairOfTheOldChunk() {
-    busyUntil = time.nanos() + 20 * SECOND;
-    var rewrite = new Delegating.Rewrite(new FileId(7), Optional.empty(), 0, true);
-    var draft = new Draft(new Delegating.Step(rewrite, 0, Optional.empty()));
-    CompletableFuture<Void> committed = client.commitInOrder(SESSION, List.of(draft));
-    time.pass(30 * SECOND);
-    assertThat(committed).isCompleted();
-  }
-
-  @Test
   void everyQueuedFileFailsWithinOneTimeout() {
     silentServers.addAll(List.of(1, 2, 3, 4));
     var withContent = put(2_000, 10);
@@ -405,9 +394,7 @@ class SmallFileClientTest {
       Outcome outcome =
           staleBatches-- > 0
               ? new Failed(ErrorCode.STALE_VERSION, "ended")
-              : time.nanos() < busyUntil
-                  ? new Failed(ErrorCode.BUSY, "is being repaired")
-                  : new Succeeded(Layouts.status(0, 0, 0));
+              : new Succeeded(Layouts.status(0, 0, 0));
       return masterSilent
           ? new CompletableFuture<>()
           : later(

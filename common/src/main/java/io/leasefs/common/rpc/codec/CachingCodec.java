@@ -196,7 +196,6 @@ public final class CachingCodec {
         CacheLookupProto.newBuilder()
             .setLeased(from.leased())
             .setRevocations(from.revocations())
-            .setRewritable(from.rewritable())
             .addAllConditions(ProtoCodec.each(from.conditions(), CONDITION::toProto));
     from.found().ifPresent(layout -> to.setFound(ProtoCodec.toProto(layout)));
     from.readToken().ifPresent(token -> to.setReadToken(TokenCodec.toProto(token)));
@@ -209,8 +208,7 @@ public final class CachingCodec {
         from.getLeased(),
         from.getRevocations(),
         ProtoCodec.each(from.getConditionsList(), CONDITION::toModel),
-        optional(from.hasReadToken(), from.getReadToken(), TokenCodec::toModel),
-        from.getRewritable());
+        optional(from.hasReadToken(), from.getReadToken(), TokenCodec::toModel));
   }
 
   public static AllowanceProto toProto(Delegating.Allowance from) {

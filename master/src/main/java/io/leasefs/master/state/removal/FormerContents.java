@@ -77,17 +77,6 @@ public final class FormerContents {
   }
 
   /**
-   * Whether a session that has not created this file may rewrite it. The first write after a
-   * restore needs an opening, which waits for the file's chunks to be reconciled.
-   */
-  public boolean allowsRewrites(Inode.File file) {
-    FileId id = new FileId(file.id);
-    return core.level.has(Feature.REWRITES)
-        && !core.restores.isUnwritten(id)
-        && !core.restores.isMixed(id);
-  }
-
-  /**
    * Must be called before a file is opened for writing, or gets content without an opening. The
    * master sees no single writes, so all that is written until the file has no writer again is one
    * version.
